@@ -5,9 +5,11 @@
 #include <kj/debug.h>
 
 #include <algorithm>
+#include <climits>
 #include <tuple>
 #include <utility>
 
+#include "base/kj_error.h"
 #include "base/result.h"
 
 namespace varve {
@@ -18,8 +20,8 @@ unsigned io_threads_for(unsigned cores) {
   return cores < 4 ? 0 : std::min(cores / 2, 8U);
 }
 
-RealIoThreads::RealIoThreads(LoopThread& loop, unsigned wanted)
-    : IoThreads(loop.seams()), loop_(loop) {
+RealIoThreads::RealIoThreads(LoopThread& loop, unsigned wanted, bool only_for_http)
+    : IoThreads(loop.seams()), loop_(loop), only_for_http_(only_for_http) {
   const LogSink& log = loop.seams().log;
   threads_.push_back(std::make_unique<Thread>());
   while (count() <= wanted) {
@@ -47,7 +49,7 @@ RealIoThreads::~RealIoThreads() noexcept(false) {
 
 // Two of them are usually those of the other replicas.
 unsigned RealIoThreads::connections_of_loop() const {
-  return 4;
+  return only_for_http_ ? UINT_MAX : 4;
 }
 
 // Each connection that the loop accepts later is posted later too, so it meets the new credentials.
@@ -75,6 +77,25 @@ void RealIoThreads::run_and_wait(unsigned thread, const std::function<void()>& w
 kj::Promise<kj::Own<Listener>> RealIoThreads::listen(std::string address) {
   if (loop_.tls() != nullptr) loop_.tls()->examine_for(address);
   return loop_.plain_network().listen(std::move(address));
+}
+
+Result<kj::Own<Listener>> RealIoThreads::listen_on(unsigned thread, const std::string& address) {
+  TRY(loop_.ask<void>([&]() -> kj::Promise<Result<void>> {
+    if (loop_.tls() != nullptr) loop_.tls()->examine_for(address);
+    return ok();
+  }));
+  kj::Own<Listener> listener;
+  TRY(loop_of(thread).ask<void>([&] {
+    return loop_of(thread).plain_network().listen(address).then(
+        [&](kj::Own<Listener> opened) {
+          listener = kj::mv(opened);
+          return ok();
+        },
+        [&](kj::Exception&& cause) -> Result<void> {
+          return fail(ErrorCode::kIo, failure_while("listening for HTTP at " + address, cause));
+        });
+  }));
+  return listener;
 }
 
 // A stream belongs to its event loop, so only a copy of its descriptor moves.

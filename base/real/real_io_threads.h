@@ -19,7 +19,8 @@ unsigned io_threads_for(unsigned cores);
 class RealIoThreads final : public IoThreads {
  public:
   // If the system refuses a thread, the log says so, and the other threads do its work.
-  RealIoThreads(LoopThread& loop, unsigned wanted);
+  // With `only_for_http` the loop keeps all connections of the clients' port.
+  RealIoThreads(LoopThread& loop, unsigned wanted, bool only_for_http = false);
   ~RealIoThreads() noexcept(false) override;
 
   unsigned count() const override { return static_cast<unsigned>(threads_.size()); }
@@ -34,6 +35,9 @@ class RealIoThreads final : public IoThreads {
   kj::Own<Listener> with_handshakes(unsigned thread, kj::Own<Listener> plain,
                                     Handshakes manner) override;
 
+  // For a thread that is none of these. The listener belongs to `thread`, and must end there.
+  Result<kj::Own<Listener>> listen_on(unsigned thread, const std::string& address);
+
   LoopThread& loop_of(unsigned thread) { return thread == kLoop ? loop_ : *threads_[thread]->own; }
 
  private:
@@ -47,6 +51,7 @@ class RealIoThreads final : public IoThreads {
   void pass_on_credentials();
 
   LoopThread& loop_;
+  const bool only_for_http_;
   std::vector<std::unique_ptr<Thread>> threads_;
 };
 

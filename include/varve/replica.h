@@ -169,7 +169,8 @@ struct ReplicaOptions {
 
   // Threads that serve the connections of `listen` and of the HTTP interface. They also call
   // validate() for the transactions of those connections. 0: "varve-loop" does that work.
-  // Not set: 0 on up to three cores, and otherwise half of the cores, but at most 8. 0 .. 64
+  // Not set: half of the cores, but at most 8. On up to three cores only the HTTP interface gets a
+  // thread. 0 .. 64
   std::optional<std::uint32_t> io_threads{};
 };
 

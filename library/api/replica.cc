@@ -128,9 +128,12 @@ Task<Result<kj::Own<EngineCore>>> LoopReplica::open_replica(Seams seams, std::st
       [this] {
         return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
       });
+  const unsigned io_count = roles_.io_threads.value_or(io_threads_for(usable_cores()));
+  // Also on a small machine: the JSON of a crowd would delay each commit, and the leader lease.
+  const bool adds_one_for_http = io_count == 0 && !roles_.io_threads && host_.http != nullptr;
   if (!roles_.listen.empty() || host_.http != nullptr)
-    io_threads_ = std::make_unique<RealIoThreads>(
-        loop(), roles_.io_threads.value_or(io_threads_for(usable_cores())));
+    io_threads_ = std::make_unique<RealIoThreads>(loop(), adds_one_for_http ? 1 : io_count,
+                                                  adds_one_for_http);
   RoleEvents events;
   events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
     reign_ = Reign(epoch, std::move(hold), door_);

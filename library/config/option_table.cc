@@ -225,8 +225,8 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.views_on_demand)}, kTrueOrFalse,
        "Keep no current view before the program's first view(), which then waits."},
       {{FIELD(replica.io_threads)}, {"threads", 0, 64},
-       "Threads that serve connections; 0: the loop does. Not set: 0 on up to three cores, and "
-       "otherwise half of the cores, but at most 8."},
+       "Threads that serve connections; 0: the loop does. Not set: half of the cores, but at "
+       "most 8. On up to three cores only the HTTP interface gets a thread."},
 
       // Writing the log.
       {{FIELD(engine.transaction_bytes_max)}, {"bytes", 0, kGi},

@@ -33,6 +33,11 @@ constexpr std::chrono::seconds kApiIdleTimeout{120};
 // A larger body or answer takes about a millisecond as JSON, so a worker gets it.
 constexpr std::size_t kApiInlineBytesMax = 16U << 10;
 
+// While apply() keeps the loop, a new connection must still get its answer or its timeout.
+unsigned accepting_thread_of(const IoThreads& threads) {
+  return threads.count() > 1 ? 1 : IoThreads::kLoop;
+}
+
 // For a request that has not reached the replica. An earlier attempt may have used its number.
 ApiResponse unread_request(const Error& error, bool is_numbered) {
   if (error.code() == ErrorCode::kBusy) return api_error(error, 429, is_numbered);
@@ -369,16 +374,11 @@ Result<std::unique_ptr<ApiServer>> ApiServer::start(Options options, RealIoThrea
                                                     const PeerRoles& roles) {
   TRY(ApiCodec::of(options.schemas));
   auto server = std::make_unique<ApiServer>(std::move(options), threads, replica);
-  const std::string& address = server->options_.listen;
-  TRY(server->loop_.ask<void>([&] {
-    return threads.listen(address).then(
-        [&](kj::Own<Listener> listener) {
-          server->open(kj::mv(listener), roles);
-          return ok();
-        },
-        [&](kj::Exception&& cause) -> Result<void> {
-          return fail(ErrorCode::kIo, failure_while("listening for HTTP at " + address, cause));
-        });
+  ASSIGN_OR_RETURN(kj::Own<Listener> listener,
+                   threads.listen_on(accepting_thread_of(threads), server->options_.listen));
+  TRY(server->loop_.ask<void>([&]() -> kj::Promise<Result<void>> {
+    server->open(kj::mv(listener), roles);
+    return ok();
   }));
   return server;
 }
@@ -411,6 +411,7 @@ void ApiServer::open(kj::Own<Listener> listener, const PeerRoles& roles) {
                       .load = options_.shared->load,
                       .measures_load = detail::MachineHooks::of(machine).timers != nullptr,
                       .is_http = true,
+                      .accepting_thread = accepting_thread_of(threads_),
                       .pool = &pool,
                       .failed_handshakes = &shared_->refused_connections});
 }

@@ -34,6 +34,7 @@ class IoLink final : public std::enable_shared_from_this<IoLink> {
   void to_loop(Function&& work) {
     send(thread_, loop_, std::forward<Function>(work));
   }
+  bool is_closed_at_thread() const { return thread_.is_closed; }
   void close_at_thread() { close(thread_); }
 
   // --- The loop's side ---

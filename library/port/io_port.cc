@@ -44,6 +44,7 @@ struct IoPort::Thread {
     part = nullptr;
     arrivals = nullptr;
     listener = nullptr;
+    of_all = nullptr;
   }
 
   const std::shared_ptr<IoLink> link;
@@ -52,6 +53,7 @@ struct IoPort::Thread {
   std::uint64_t answered = 0;  // the loop's: the last question of when_all_have_heard()
 
   // The thread's own.
+  kj::Own<Listener> of_all;  // null: this thread does not accept for the others
   kj::Own<Listener> listener;
   Arrivals* arrivals = nullptr;  // within `listener`
   kj::Own<Part> part;
@@ -66,15 +68,24 @@ IoPort::IoPort(IoThreads& threads, kj::Own<Listener> listener, Options options)
     open(*all_.front(), kj::mv(listener));
     return;
   }
+  all_.at(options_.accepting_thread)->of_all = kj::mv(listener);
   for (const std::unique_ptr<Thread>& thread : all_)
     thread->link->to_thread([this, &thread = *thread] {
       auto arrivals = kj::heap<Arrivals>();
       thread.arrivals = arrivals.get();
       open(thread, kj::mv(arrivals));
     });
-  listener_ = kj::mv(listener);
-  tasks_.add(accept_all(*listener_, threads.clock(IoThreads::kLoop),
-                        [this](Accepted accepted) { deal(kj::mv(accepted)); }));
+  tasks_.add(begin_dealing());
+}
+
+// Each thread must have its Arrivals before another thread gives it a connection.
+Task<void> IoPort::begin_dealing() {
+  co_await when_all_have_heard();
+  Thread& dealer = *all_.at(options_.accepting_thread);
+  dealer.link->to_thread([this, &dealer] {
+    dealer.tasks->add(accept_all(*dealer.of_all, dealer.link->clock(),
+                                 [this](Accepted accepted) { deal(kj::mv(accepted)); }));
+  });
 }
 
 IoPort::~IoPort() noexcept(false) {
@@ -120,8 +131,9 @@ void IoPort::deal(Accepted accepted) {
   const bool stays = !options_.is_http && load_of(all_.front()) < threads_.connections_of_loop();
   Thread& thread =
       stays ? *all_.front() : **std::ranges::min_element(all_.begin() + 1, all_.end(), {}, load_of);
-  thread.link->to_thread([&thread, counted = thread.connections,
-                          arrive = threads_.move_to(thread.link->thread(), kj::mv(accepted))] {
+  thread.link->post_to_thread([&thread, link = thread.link, counted = thread.connections,
+                               arrive = threads_.move_to(thread.link->thread(), kj::mv(accepted))] {
+    if (link->is_closed_at_thread()) return;  // the port may be gone
     Accepted arrived = arrive();
     arrived.stream = arrived.stream.attach(kj::cp(counted));
     if (thread.arrivals != nullptr) thread.arrivals->add(kj::mv(arrived));
@@ -150,7 +162,6 @@ Task<void> IoPort::when_all_have_heard() {
 
 Task<void> IoPort::stop() {
   tasks_.clear();
-  listener_ = nullptr;
   co_await when_all_have_heard();
   co_await threads_.clock(IoThreads::kLoop).after(kLastAnswersPause);
   for (const std::unique_ptr<Thread>& thread : all_)

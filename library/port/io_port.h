@@ -1,4 +1,4 @@
-// One listening port of a replica, on all threads that serve connections. The loop accepts each
+// One listening port of a replica, on all threads that serve connections. One thread accepts each
 // connection, and gives it to the thread with the fewest. That thread does the handshake, and
 // serves the connection for its whole life.
 //
@@ -39,12 +39,12 @@ class IoPort {
     bool measures_load = false;  // only a program with timers needs that
     // Its peers cannot say that they are clients, and a request costs too much for the loop.
     bool is_http = false;
+    unsigned accepting_thread = IoThreads::kLoop;  // the listener belongs to that thread
     DescriptorPool* pool = nullptr;  // see Listener::borrow_from()
     std::atomic<std::uint64_t>* failed_handshakes = nullptr;
     std::function<void(const std::string& why)> on_failed_accept{};
   };
 
-  // `listener` is from threads.listen().
   IoPort(IoThreads& threads, kj::Own<Listener> listener, Options options);
   // Blocks until each thread has ended its connections. Call stop() first: a thread may be in the
   // program's validate(), which may wait for the loop.
@@ -67,13 +67,13 @@ class IoPort {
 
   void open(Thread& thread, kj::Own<Listener> plain);
   Task<void> accept_all(Listener& listener, Clock& clock, std::function<void(Accepted)> take);
+  Task<void> begin_dealing();
   void deal(Accepted accepted);
   void tell_parts(const std::function<void(Part&)>& work);
 
   IoThreads& threads_;
   const Options options_;
   std::vector<std::unique_ptr<Thread>> all_;
-  kj::Own<Listener> listener_;  // null: the loop is the only thread, and its Part has the listener
   std::uint64_t questions_ = 0;
   Signal heard_;
   Tasks tasks_;  // destroyed first

@@ -147,14 +147,14 @@ TEST_F(Queries, Q5_the_right_to_read_is_apart_from_the_right_to_write) {
   const auto said = std::make_shared<std::promise<std::string>>();
   options_.log = [said, once = std::make_shared<std::once_flag>()](LogLevel,
                                                                    std::string_view line) {
-    if (line.find("is refused") != std::string_view::npos)
+    if (line.find("was refused") != std::string_view::npos)
       std::call_once(*once, [&] { said->set_value(std::string(line)); });
   };
   roles_.writers = {"rm1"};
   roles_.readers = {"j1"};
   start();
   EXPECT_EQ(client(certificates.files("j2"))->query({}).error().code(), ErrorCode::kPermission);
-  EXPECT_THAT(said->get_future().get(), HasSubstr("with the certificate of j2"));
+  EXPECT_THAT(said->get_future().get(), HasSubstr("; it is the certificate of j2 at "));
 
   const std::unique_ptr<Client> writer = client(certificates.files("rm1"));
   const std::unique_ptr<Client> reader = client(certificates.files("j1"));

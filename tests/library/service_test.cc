@@ -183,6 +183,23 @@ TEST_F(ServiceTest, serves_the_gauges_of_a_view_with_and_without_a_node) {
   }
 }
 
+TEST_F(ServiceTest, answers_a_new_http_connection_while_its_loop_is_busy) {
+  for (const std::optional<std::uint32_t> threads : {std::optional<std::uint32_t>(), {2U}}) {
+    ServiceOptions options = small("journal = 'file://@/journal'\nreplica.api = '127.0.0.1:0'");
+    options.replica.io_threads = threads;
+    ASSERT_NO_FATAL_FAILURE(start(options));
+    const auto fetch = [this] {
+      RealSeams real;
+      return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->port_of_http_api()),
+                                 "/v1/openapi.json", std::chrono::seconds(10));
+    };
+    EXPECT_THAT(fetch(), HasSubstr("/v1/submit"));
+    service_->replica().inspect(
+        [&] { EXPECT_THAT(std::async(std::launch::async, fetch).get(), HasSubstr("/v1/submit")); });
+    service_.reset();
+  }
+}
+
 TEST_F(ServiceTest, takes_a_client_of_a_profile_on_a_shared_directory) {
   const std::string journal = "journal = 'shared://@/journal?elect=yes'\n";
   start(small(journal + "dir = '@/own'\nreplica.listen = '127.0.0.1:0'"));
