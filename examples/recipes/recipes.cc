@@ -16,6 +16,7 @@
 
 #include "recipes.capnp.h"
 #include "varve/calls.h"
+#include "varve/gauge_line.h"
 #include "varve/named_client.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
@@ -80,8 +81,8 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   }
 
   std::string gauges(const varve::StateView& view) const {
-    const std::string bytes = std::to_string(totals.in(view).getBytes());
-    return "# TYPE catalog_bytes gauge\ncatalog_bytes " + bytes + "\n";
+    const auto bytes = static_cast<double>(totals.in(view).getBytes());
+    return "# TYPE catalog_bytes gauge\n" + varve::gauge_line("catalog_bytes", {}, bytes);
   }
 
  private:

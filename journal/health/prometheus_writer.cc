@@ -16,7 +16,7 @@ std::string label_value(std::string_view value) {
   while (!value.empty()) {
     const std::size_t length = utf8_length(value);
     const char first = value.front();
-    if (length == 0) {
+    if (length == 0 || first == '\0') {
       text += '?';
     } else if (first == '\n') {
       text += "\\n";

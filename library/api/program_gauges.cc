@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/text/printable.h"
+#include "library/api/gauge_lines.h"
+
 namespace varve {
 
 void ProgramGauges::refresh(QueryInbox& queries,
@@ -19,14 +22,23 @@ void ProgramGauges::refresh(QueryInbox& queries,
     const std::scoped_lock lock(last->mutex);
     last->due = began + (kPausesForRun * (Clock::now() - began));
     last->text = answer ? std::move(answer->reply.data) : "";
-    if (!last->text.empty() && !last->text.ends_with('\n')) last->text += '\n';
     if (answer || answer.error().code() == ErrorCode::kBusy ||
         answer.error().code() == ErrorCode::kClosed)
       return;
     if (std::exchange(last->refusal, answer.error().text()) != answer.error().text())
       log(LogLevel::kWarning, "the metrics lack the program's gauges: " + last->refusal);
   };
-  const auto run = [gauges](const StateView& view) { return Reply{.data = gauges(view)}; };
+  // The check runs on the worker, because a program may have very many lines.
+  const auto run = [gauges, last = last_, log](const StateView& view) {
+    SoundGauges sound = sound_gauges_in(gauges(view));
+    const bool lacks_lines = !sound.wrong.empty();
+    if (!last->lacks_lines.exchange(lacks_lines) && lacks_lines)
+      log(LogLevel::kWarning,
+          "the metrics lack a line of the program's gauges, because it is malformed or has a name "
+          "of Varve's; varve::gauge_line() writes sound lines: " +
+              printable(sound.wrong));
+    return Reply{.data = std::move(sound.text)};
+  };
   queries.add({.wanted = AtLeast{{}, {}}, .done = done, .own_function = run});
 }
 

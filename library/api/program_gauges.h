@@ -2,8 +2,10 @@
 //
 // Threads: refresh() is one thread's, and text() any thread's.
 // Errors:  after a failure the metrics lack the gauges. The program's own failure is logged once.
+//          So is a wrong line, which is left out.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -25,6 +27,7 @@ class ProgramGauges {
 
  private:
   struct Last {
+    std::atomic<bool> lacks_lines = false;
     std::mutex mutex;  // for all below
     std::string text;
     std::string refusal;

@@ -38,6 +38,7 @@ varve_test(ha
     query_test.cc
     reign_submit_test.cc
     io_threads_test.cc
+    gauge_lines_test.cc
   LINKS varve_ha varve_sim
   LABELS thread)
 
