@@ -112,7 +112,7 @@ class Tenants(Stage):
                     got.update({(port, path): pool.submit(get, port, path) for path in PAGES})
         texts = {way: str(future.result()) for way, future in got.items()}
         self.assertEqual(self.wrong_usages, [])
-        self.assertEqual({way: text for way, text in texts.items() if MARKER in text}, {})
+        self.assertEqual([way for way, text in texts.items() if MARKER in text], [])
         return texts
 
     def operator_sees_marker(self, command, *words, after=""):
