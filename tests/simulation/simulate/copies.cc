@@ -33,7 +33,10 @@ Task<Result<void>> run_backup(Stage& stage, JournalConsole& console, std::string
   const BackupOptions options{stage.site->address(), folder_of_newest_image(stage), place};
   CO_TRY(co_await back_up_journal(console, options));
   stage.backups[place] = std::max(stage.backups[place], acknowledged);
-  if (image <= acknowledged && newest_image_at(stage, place, TxId{UINT64_MAX}) < image)
+  // A checkpoint during the backup may remove that image, and its own image is too new for the
+  // backup's log.
+  if (journal_keeps_image(stage, image) && image <= acknowledged &&
+      newest_image_at(stage, place, TxId{UINT64_MAX}) < image)
     stage.judge.broken(
         fmt::format("varve backup succeeds without the image of txid {}", image.value));
   // If a fault hides the end of the backup now, a later restore checks it.

@@ -64,8 +64,9 @@ ImageFiles images_on_disk_of(Stage& stage, const Process& process) {
 
 TxId newest_image_at(Stage& stage, const std::string& address, TxId most) {
   TxId newest;
-  const auto consider = [&newest, most](TxId txid) {
-    if (txid <= most) newest = std::max(newest, txid);
+  const auto consider = [&](TxId txid) {
+    if (txid <= most && !stage.broken_images.contains({address, txid}))
+      newest = std::max(newest, txid);
   };
   if (address.starts_with('/')) {
     for (const ImageFile& image : images_in(stage.workstation(), address + "/images"))
@@ -85,6 +86,14 @@ TxId newest_image_of_journal(Stage& stage) {
   for (Node* node : site.members)
     newest = std::min(newest, newest_of(images_in(*node, Node::kImages)));
   return newest;
+}
+
+bool journal_keeps_image(Stage& stage, TxId txid) {
+  const Site& site = *stage.site;
+  if (site.has(kStore)) return newest_image_at(stage, site.store(), txid) == txid;
+  const ImageFiles images =
+      site.has(kFileServer) ? images_on_disk_of(stage, stage.file_server()) : images_of_site(stage);
+  return std::ranges::count(images, txid, &ImageFile::txid) > 0;
 }
 
 // Without elections only a replica may have the image that the log needs.

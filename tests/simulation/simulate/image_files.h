@@ -27,6 +27,7 @@ ImageFiles images_on_disk_of(Stage& stage, const Process& process);
 TxId newest_image_at(Stage& stage, const std::string& address, TxId most);
 // A command finds this image or a newer one, whichever nodes it reaches. 0: it may find none.
 TxId newest_image_of_journal(Stage& stage);
+bool journal_keeps_image(Stage& stage, TxId txid);
 // For the option --images. Empty: the command finds the images by itself.
 std::string folder_of_newest_image(Stage& stage);
 

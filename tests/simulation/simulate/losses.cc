@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <string_view>
 
 #include "fsimage/image_names.h"
 #include "journal/open/used_journal.h"
@@ -57,6 +58,8 @@ void lose_data(Stage& stage, const std::string& address, const std::function<voi
   if (how == 0) store.objects.clear();
   if (how == 1) store.objects = older;
   store.objects.erase(object);
+  if (constexpr std::string_view kPart = "parts/images."; object.starts_with(kPart))
+    stage.broken_images.emplace(address, TxId{std::stoull(object.substr(kPart.size()))});
   if (stage.random().percent(50)) ++store.reconnects;
 }
 

@@ -143,6 +143,8 @@ class Stage {
   std::string image_folder;  // of the replicas; each namespace has another one
   std::string vault;         // the store of the backup that runs by itself
   std::map<std::string, TxId> backups;  // how far a restore is promised to reach, by address
+  // The addresses and txids of images that have lost a part, although their names are still there.
+  std::set<std::pair<std::string, TxId>> broken_images;
   std::vector<std::string> stores_in_use;
   // Sees each request to a store. An error is the answer.
   std::map<std::string, std::function<Result<void>(const SimStoreCall&)>> store_filters;
