@@ -299,19 +299,18 @@ class ApiServer::OnThread final : public IoPort::Part {
       }));
     else if (limits_.open() > limits_.most() / 2)
       running = running.exclusiveJoin(when_given_up(stream, route));
-    return running.then(
-        [this, &peer, &stream, route,
-         &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
-          if (!result) result = fail(peer.shown(result.error()));
-          if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
-          if (!result || !result->large)
-            return codec().encode(route, std::move(result), request.id.has_value());
-          if (result->large->answer.reply.data.size() <= kApiInlineBytesMax)
-            return encode_large(codec(), route, *result);
-          return run_on(worker_, [this, route, answer = *std::move(result)] {
-            return encode_large(codec_in(codec_of_worker_), route, answer);
-          });
-        });
+    return running.then([this, &peer, &stream, route,
+                         &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
+      if (!result) result = fail(peer.shown(result.error()));
+      if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
+      if (!result || !result->large)
+        return codec().encode(route, std::move(result), request.id.has_value());
+      if (result->large->answer.reply.data.size() <= kApiInlineBytesMax)
+        return encode_large(codec(), route, *result);
+      return run_on(worker_, [this, route, answer = *std::move(result)] {
+        return encode_large(codec_in(codec_of_worker_), route, answer);
+      });
+    });
   }
 
   // The first waiter encodes the answer for all. The body then counts until the last one has it.

@@ -40,7 +40,7 @@ class IoPort {
     // Its peers cannot say that they are clients, and a request costs too much for the loop.
     bool is_http = false;
     unsigned accepting_thread = IoThreads::kLoop;  // the listener belongs to that thread
-    DescriptorPool* pool = nullptr;  // see Listener::borrow_from()
+    DescriptorPool* pool = nullptr;                // see Listener::borrow_from()
     std::atomic<std::uint64_t>* failed_handshakes = nullptr;
     std::function<void(const std::string& why)> on_failed_accept{};
   };

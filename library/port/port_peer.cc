@@ -3,7 +3,6 @@
 
 #include <utility>
 
-
 namespace varve {
 
 PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs)

@@ -69,7 +69,7 @@ class SessionThread {
   Signal refreshed_;
   std::vector<Query> queries_;
   std::size_t writes_ = 0;  // for which the loop was not woken yet
-  std::list<Time> waits_;  // the oldest first
+  std::list<Time> waits_;   // the oldest first
   std::atomic<Time>& oldest_wait_;
   // The answer to refresh() may come after the end of this object.
   const std::shared_ptr<const void> life_ = std::make_shared<char>();

@@ -109,7 +109,7 @@ struct SubmitContext {
   SharedTurns large{};       // one transaction at a time comes in pieces
   SharedTurns full_queue{};  // one session at a time polls the full queue for room
   StandbyLoads standbys{};
-  std::atomic<std::uint32_t> greeted = 0;      // the number of sessions so far
+  std::atomic<std::uint32_t> greeted = 0;  // the number of sessions so far
   // A thread's sockets are all busy, and its next batch is due at this time.
   std::atomic<std::chrono::nanoseconds> next_full_batch_at{};
   std::atomic<std::uint64_t> turned_away = 0;  // writes that found the queue full
