@@ -1,4 +1,5 @@
 // The mistakes of an obvious program: protocol R86, and R100 to R103.
+#include "base/confidential.h"
 #include "fsimage/section_plan.h"
 #include "library/state/image_proof.h"
 #include "library/state/record_tap.h"
@@ -274,6 +275,7 @@ TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refus
   for (BooksReplica* one : {&b(), &c()}) {
     EXPECT_EQ(one->balance(), 21);
     EXPECT_THAT(one->why_unfit(), AllOf(HasSubstr("outdated"), HasSubstr("no such operation")));
+    EXPECT_THAT(withheld(one->why_unfit()), ::testing::Not(HasSubstr("no such operation")));  // Q13
   }
   for (BooksReplica* one : {&b(), &c()}) start(*one, kBuildOf<DoublingSum>);
   expect_balances(42);
