@@ -641,15 +641,16 @@ TEST_F(IoThreadRules, U22_nothing_follows_a_refusal_that_the_thread_has_not_hear
 TEST_F(IoThreadRules, U23_a_new_connection_goes_to_the_thread_with_the_fewest) {
   start_with(2);
   std::vector<std::unique_ptr<HandEnd>> hands;
-  hands.reserve(9);
+  hands.reserve(11);
   for (int i = 0; i < 6; ++i) hands.push_back(greet());
   for (std::size_t i = 0; i < 6; i += 2) hands[i] = nullptr;  // those of the first thread
   world().run_for(100ms);
   threads().hold_up(2, 1min);
-  for (int i = 0; i < 3; ++i) {
+  // The first thread takes three and wins the tie. The fifth connection meets the held thread.
+  for (int i = 0; i < 5; ++i) {
     hands.push_back(connect());
     hands.back()->send(submit_wire::Hello{kByHand});
-    EXPECT_TRUE(hands.back()->next<Standing>()) << i;
+    EXPECT_EQ(static_cast<bool>(hands.back()->next<Standing>()), i < 4) << i;
   }
 }
 
