@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <vector>
 
 #include "base/result.h"
 #include "journal/admin/quorum_survey.h"
@@ -103,13 +104,19 @@ class QuorumSource final : public JournalSource {
   kj::Promise<void> over_ = nullptr;  // destroyed first
 };
 
-// The copy with the lowest start: it may still hold what others have purged.
+// The copy with the lowest start: it may still hold what others have purged. A copy that was away
+// counts only if its frames reach those of a later copy, because a reader cannot cross the gap.
 const wire::CopyState* oldest_copy(const QuorumFindings& findings) {
-  const wire::CopyState* oldest = nullptr;
+  std::vector<const wire::CopyState*> copies;
   for (const NodeFinding& node : findings.nodes)
-    if (node.state &&
-        (oldest == nullptr || node.state->start.position.txid < oldest->start.position.txid))
-      oldest = &*node.state;
+    if (node.state) copies.push_back(&*node.state);
+  std::ranges::stable_sort(copies, std::ranges::greater(),
+                           [](const wire::CopyState* copy) { return copy->committed.txid; });
+  const wire::CopyState* oldest = copies.empty() ? nullptr : copies.front();
+  for (const wire::CopyState* copy : copies) {
+    const TxId start = oldest->start.position.txid;
+    if (copy->start.position.txid < start && copy->end().txid >= start) oldest = copy;
+  }
   return oldest;
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <vector>
@@ -180,8 +181,15 @@ bool begins_like(const wire::CopyState& copy, const wire::CopyState& like) {
          copy.start.position.digest == like.start.position.digest;
 }
 
-bool is_unused(const wire::CopyState& copy) {
-  return copy.end() == copy.start.position && copy.promised.value == 0;
+// A writer may have used the copy for a record of `journal add` that a failover has lost. Such a
+// copy has a promise, and perhaps frames, but no committed record has named its disk (R31).
+bool may_become_learner(const wire::CopyState& copy) {
+  if (copy.end() == copy.start.position && copy.promised.value == 0) return true;
+  const auto newest = decode_configuration(as_bytes(copy.configuration.bytes));
+  if (copy.removed || !newest) return false;
+  const auto own = std::ranges::find(newest->members, copy.disk, &Member::disk);
+  return own == newest->members.end() ||
+         (own->role == MemberRole::kLearner && copy.configuration.txid > copy.committed.txid);
 }
 
 // Precondition: the node has no copy, or one from an interrupted request of the same kind.
@@ -244,7 +252,7 @@ Task<Result<Uuid>> format_learner(Seams seams, std::string address, std::string 
                       co_await NodeConnection::open(seams, address, std::move(open), patience));
   if (const auto* copy = std::get_if<wire::CopyState>(&connection->opened())) {
     if (copy->namespace_id == like.namespace_id && copy->lineage == like.lineage &&
-        is_unused(*copy))
+        may_become_learner(*copy))
       co_return copy->disk;
     co_return fail(
         ErrorCode::kExists,

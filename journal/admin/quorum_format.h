@@ -47,8 +47,8 @@ Task<Result<std::vector<HostedCopy>>> format_copies(Seams seams, JournalUrl url,
 
 // Makes an empty copy on the node at `address` that begins where `like` begins, to be added as a
 // learner. Returns the identity of its disk, drawn here. When an earlier call made such a copy, and
-// it is still empty, returns that one's. kExists: the node holds another journal of this name, or a
-// copy that was used.
+// the copy has not become a member, returns that copy's identity. kExists: the node holds another
+// journal of this name, or the copy of a member, or of a former member.
 Task<Result<Uuid>> format_learner(Seams seams, std::string address, std::string journal,
                                   wire::CopyState like, std::chrono::nanoseconds patience);
 

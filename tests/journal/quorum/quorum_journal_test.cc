@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "journal/admin/journal_source.h"
 #include "journal/admin/member_change.h"
 #include "tests/editlog/frame_source.h"
 #include "tests/journal/noting_watcher.h"
@@ -378,6 +379,20 @@ TEST_F(QuorumJournalTest, a_purge_moves_where_the_log_begins) {
   EXPECT_EQ(rm_.journal().status().first, log->start().position.txid.next());
   EXPECT_EQ(rm_.journal().status().segments, log->segments().size());
   EXPECT_FALSE(rm_.read_all().empty()) << "it is read from there";
+}
+
+// No writer brings the node back, as in a closed quorum.
+TEST_F(QuorumJournalTest, the_source_of_a_backup_does_not_begin_before_a_gap) {
+  begin_and_leave_node_2_behind();
+  rm_.bring_images();
+  ASSERT_TRUE(cluster_.world().wait(rm_.journal().purge(rm_.writer().committed().txid)));
+  rm_.die();
+  cluster_.start(2);
+  UnheardWork watcher;
+  const auto source = cluster_.world().wait(
+      open_quorum_source(cluster_.client(), cluster_.url(), {}, std::nullopt, watcher));
+  ASSERT_LT(end_of(2), TxId{100});
+  EXPECT_GT(source.value()->start().position.txid, TxId{100});
 }
 
 TEST_F(QuorumJournalTest, a_purge_counts_although_the_nodes_take_long_to_remove_the_files) {

@@ -153,6 +153,32 @@ TEST_F(ChoiceRules, a_late_order_to_settle_does_not_count_for_a_later_loss) {
   EXPECT_TRUE(log(1).tail_certain());
 }
 
+TEST(ConfigurationRules, a_copy_becomes_a_learner_again_only_if_its_record_was_not_committed) {
+  SimCluster cluster(1, 4);
+  cluster.start_all(4);
+  cluster.format(3, {.namespace_id = kTestNamespace, .lineage = kTestLineage});
+  const LogStart start = cluster.copy(1).log()->start();
+  const auto format = [&](unsigned node) {
+    return cluster.world().wait(format_learner(cluster.client(), SimCluster::address_of(node),
+                                               SimCluster::kJournal, cluster.copy(1).state(),
+                                               seconds(5)));
+  };
+  const Uuid fourth = varve::take(format(4));
+  Configuration members = varve::take(decode_configuration(as_bytes(start.configuration)));
+  HandWriter writer(cluster, 1, start.position);
+  std::vector<FramePtr> frames = writer.begin(members);
+  for (unsigned node : {2u, 4u}) ASSERT_TRUE(writer.stores(node, frames));
+  EXPECT_EQ(format(4).value(), fourth);
+  EXPECT_FALSE(format(2)) << "that copy is a voter's";
+
+  members.members.push_back({fourth, SimCluster::address_of(4), MemberRole::kLearner});
+  const FramePtr added = writer.change(members);
+  ASSERT_TRUE(writer.stores(4, {added}));
+  EXPECT_EQ(format(4).value(), fourth);
+  ASSERT_TRUE(writer.stores(4, {writer.data("later")}, added->header().last()));
+  EXPECT_FALSE(format(4)) << "the record is committed";
+}
+
 // Node 1 has a configuration that was never committed, with the members 1, 2 and 4. By that record
 // nodes 1 and 4 would be a majority, and neither has the committed frame. Node 3 shows its state
 // and then gives no promise.
