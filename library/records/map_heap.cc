@@ -13,6 +13,8 @@
 namespace varve {
 namespace {
 
+constexpr int kAdviseCold = 20;  // MADV_COLD of Linux 5.4, which the headers of glibc 2.28 lack
+
 constexpr std::size_t kRegionBytes = 8 * kHugePageBytes;
 // Free pages stay resident up to this size and a sixteenth of the used bytes. So a steady flow of
 // changes causes no system call.
@@ -204,6 +206,8 @@ void MapHeap::return_to_kernel(FreeRange& range) {
   // Otherwise the kernel would fill the gaps again, to make huge pages.
   if (!std::exchange(region.has_returned_pages, true))
     (void)::madvise(region.start(), kRegionBytes, MADV_NOHUGEPAGE);
+  // The kernel keeps a whole huge page while any part is mapped, unless this advice has split it.
+  for (std::byte* const edge : {first, page_below(end - 1)}) (void)::madvise(edge, 1, kAdviseCold);
   (void)::madvise(first, static_cast<std::size_t>(end - first), MADV_DONTNEED);
 }
 
