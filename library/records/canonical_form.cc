@@ -1,6 +1,7 @@
 #include "library/records/canonical_form.h"
 
 #include <capnp/any.h>
+#include <fmt/format.h>
 #include <kj/exception.h>
 #include <boost/container/small_vector.hpp>
 
@@ -135,6 +136,13 @@ std::string defect_of_message(Bytes message, bool must_be_canonical) {
     root.canonicalize();  // follows each pointer
     return "";
   } catch (const kj::Exception& error) {
+    const std::optional<CanonicalForm> form = canonical_form_of(message);
+    if (form && form->levels > detail::kRequestLevelsMax)
+      return fmt::format("it nests {} levels deep, and the limit is {}", form->levels,
+                         detail::kRequestLevelsMax);
+    if (form && form->empty_elements > detail::request_words_max(message.size()) / 8)
+      return fmt::format("it has {} elements of size zero, and a reader follows at most {} words",
+                         form->empty_elements, detail::request_words_max(message.size()));
     return error.getDescription().cStr();
   }
 }
