@@ -10,6 +10,7 @@ namespace varve {
 
 // The program's version follows, in decimal digits.
 inline constexpr std::string_view kProgramSectionPrefix = "varve_program_";
+inline constexpr std::string_view kAnswersSection = "varve_answers";
 inline constexpr std::string_view kRepliesSection = "varve_large_replies";
 // These two have no records, so an older Varve gets the same digest without knowing them.
 inline constexpr std::string_view kNoResidueSection = "varve_no_residue";

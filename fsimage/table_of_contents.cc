@@ -119,7 +119,9 @@ std::string section_defect(const SectionInfo& info) {
   const bool plain = std::all_of(info.name.begin(), info.name.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
   });
-  return plain ? "" : fmt::format("name (of section {}) has bytes outside [a-z0-9_]", info.id);
+  return plain ? ""
+               : fmt::format("name {:?} (of section {}) has bytes outside [a-z0-9_]", info.name,
+                             info.id);
 }
 
 SectionEntry section_entry(const SectionInfo& info) {

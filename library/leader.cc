@@ -95,6 +95,7 @@ Task<Result<void>> Leader::recover() {
   // A cold start reads the committed log first, so it finds corruption before it writes anything.
   const bool hot = state_.is_good();
   if (!hot || start_.catches_up_first) CO_TRY(co_await recovery.begin());
+  CO_TRY(state_.check_map_names(*journal_));
   WriterClaim claim{config_.writer_name, config_.host, upgrade_.schema_to_claim(), start_.force};
   const auto candidacy = owner_.on_claim(claim);
   const ReportedCommits reported(owner_.others());

@@ -100,8 +100,7 @@ class Namespace : public varve::RecordState<Edit, ListDirectory, Listing> {
 
   static std::string listing_of(const std::vector<Inode::Reader>& entries) {
     return varve::make_message<Listing>([&](Listing::Builder made) {
-      auto list = made.initEntries(static_cast<unsigned>(entries.size()));
-      for (unsigned i = 0; i < list.size(); ++i) list.setWithCaveats(i, entries[i]);
+      varve::copy_to_list(entries, made, &Listing::Builder::initEntries);
     });
   }
 };

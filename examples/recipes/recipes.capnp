@@ -38,6 +38,8 @@ struct Question {
 }
 
 struct Page {
-  files @0 :List(File);
-  events @1 :List(Event);
+  union {
+    files @0 :List(File);
+    events @1 :List(Event);
+  }
 }

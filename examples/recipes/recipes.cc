@@ -2,12 +2,14 @@
 //
 //   recipes                  checks all results, on a journal in memory
 //   recipes CONFIGURATION    serves the catalog of the recipes
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <future>
 #include <iostream>
+#include <ranges>
 #include <source_location>
 #include <string>
 #include <thread>
@@ -133,8 +135,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
     const bool is_removed = removals.in(view).contains(owner);
     const auto found = files.in(view).equal_to(owner).first(is_removed ? 0 : kPageSize);
     return {kOk, varve::make_message<Page>([&](Page::Builder page) {
-              auto list = page.initFiles(static_cast<unsigned>(found.size()));
-              for (unsigned i = 0; const File::Reader file : found) list.setWithCaveats(i++, file);
+              varve::copy_to_list(found, page, &Page::Builder::initFiles);
             })};
   }
 
@@ -146,10 +147,8 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   }
 
   static varve::MessageBytes page_of_events(const auto& found) {
-    return varve::make_message<Page>([&](Page::Builder page) {
-      auto list = page.initEvents(static_cast<unsigned>(found.size()));
-      for (unsigned i = 0; const Event::Reader event : found) list.setWithCaveats(i++, event);
-    });
+    return varve::make_message<Page>(
+        [&](Page::Builder page) { varve::copy_to_list(found, page, &Page::Builder::initEvents); });
   }
 };
 
@@ -360,6 +359,13 @@ struct Tour : varve::RecordState<Edit> {
 
     check(names(files.equal_to("ann").reversed().first(2)) == "c b");
     check(names(files.equal_to("ann").reversed().after({"ann", "b"})) == "a");
+
+    const auto is_small = [](File::Reader file) { return file.getSize() < 25; };
+    check(std::ranges::count_if(files.equal_to("ann"), is_small) == 2);
+    const auto small = varve::make_message<Page>([&](Page::Builder answer) {
+      varve::copy_to_list(files | std::views::filter(is_small), answer, &Page::Builder::initFiles);
+    });
+    check(small.root<Page>().getFiles().size() == 3);
   }
 
   void indexes() {

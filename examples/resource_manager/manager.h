@@ -23,8 +23,7 @@ inline auto room_of(Worker::Reader worker) {
 
 varve::Reply page_of(const auto& range) {
   return {.data = varve::make_message<Page>([&](Page::Builder page) {
-            auto jobs = page.initJobs(static_cast<unsigned>(range.size()));
-            for (unsigned i = 0; const Job::Reader job : range) jobs.setWithCaveats(i++, job);
+            varve::copy_to_list(range, page, &Page::Builder::initJobs);
             page.setMore(range.has_more());
           })};
 }

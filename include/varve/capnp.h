@@ -51,15 +51,17 @@ class MessageBytes {
  public:
   // `root`: the struct's Reader, or its Builder.
   template <typename Root>
-  explicit MessageBytes(Root root) : MessageBytes(root, false) {}
+  explicit MessageBytes(Root root)
+      : MessageBytes(detail::check_of<capnp::FromAny<Root>>(),
+                     typename capnp::FromAny<Root>::Reader(root)) {}
+  MessageBytes(MessageBytes&& other) noexcept;
+  MessageBytes& operator=(MessageBytes&& other) noexcept;
+  ~MessageBytes();
 
-  Bytes bytes() const {
-    return {reinterpret_cast<const std::byte*>(words_.begin()),
-            words_.size() * sizeof(capnp::word)};
-  }
+  Bytes bytes() const;
   // For submit() and query(), and for Reply::data.
   operator Bytes() const { return bytes(); }
-  operator std::string() const { return {words_.asChars().begin(), words_.asChars().size()}; }
+  operator std::string() const;
 
   // Valid as long as this object. Throws kj::Exception when the message is of another struct.
   template <typename T>
@@ -75,17 +77,12 @@ class MessageBytes {
   template <typename T, typename Fill>
   friend MessageBytes make_message(Fill&& fill);
 
-  template <typename Root>
-  MessageBytes(Root root, bool has_new_root) : type_(capnp::Schema::from<capnp::FromAny<Root>>()) {
-    using Struct = capnp::FromAny<Root>;
-    words_ = capnp::canonicalize(typename Struct::Reader(root));
-    check_ = &detail::check_of<Struct>();
-    check_->clear_residue(words_, has_new_root);
-  }
+  MessageBytes(const detail::MessageCheck& check, capnp::AnyStruct::Reader root);
+  // The root of this message is new.
+  MessageBytes(const detail::MessageCheck& check, capnp::MessageBuilder& message);
 
   void expect_type(capnp::StructSchema wanted) const;
 
-  capnp::StructSchema type_;
   kj::Array<capnp::word> words_;
   const detail::MessageCheck* check_ = nullptr;
 };
@@ -93,11 +90,10 @@ class MessageBytes {
 // Fills a new message: fill(T::Builder).
 template <typename T, typename Fill>
 MessageBytes make_message(Fill&& fill) {
-  std::array<capnp::word, 64> first_segment{};  // a small message needs no allocation
-  capnp::MallocMessageBuilder message(kj::arrayPtr(first_segment.data(), first_segment.size()));
-  const typename T::Builder root = message.initRoot<T>();
+  detail::SmallMessage message;
+  const typename T::Builder root = message.builder.initRoot<T>();
   std::forward<Fill>(fill)(root);
-  return MessageBytes(root, true);
+  return {detail::check_of<T>(), message.builder};
 }
 
 // Reads a message where its bytes stand. The bytes must outlive the view, and the view must outlive

@@ -26,13 +26,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
-#include <memory>
 #include <utility>
 #include <vector>
 
+#include "varve/detail/key_object.h"
 #include "varve/detail/map_iterator.h"
 #include "varve/detail/map_tree.h"
 #include "varve/detail/map_usage.h"
+#include "varve/detail/released_names.h"
 #include "varve/detail/sorted_run.h"
 #include "varve/types.h"
 
@@ -48,26 +49,38 @@ class MapView {
  public:
   using Iterator = detail::MapIterator<Key, Value>;
 
-  std::size_t size() const { return root_ == nullptr ? 0 : detail::values_below<Key>(root_); }
+  std::size_t size() const { return detail::values_below(root_); }
   bool empty() const { return root_ == nullptr; }
   bool contains(const Key& key) const { return static_cast<bool>(find(key)); }
 
   // A pointer to the value, or null. In a map of Bytes: std::optional<Bytes>.
-  typename detail::Cell<Value>::Found find(const Key& key) const;
+  typename detail::Cell<Value>::Found find(const Key& key) const {
+    const detail::TreePlace place = place_in_map(key);
+    if (!place.is_found) return {};
+    return detail::cell_of<Value>(place.leaf, place.index)->found();
+  }
 
   // In the order of the keys.
-  Iterator begin() const { return Iterator::at_rank(root_, 0); }
+  Iterator begin() const { return at_rank(0); }
   std::default_sentinel_t end() const { return {}; }
   // At the first key that is not smaller than `key`.
-  Iterator lower_bound(const Key& key) const { return Iterator::at_key(root_, key); }
+  Iterator lower_bound(const Key& key) const {
+    return Iterator(detail::TreeCursor::at(root_, place_in_map(key)));
+  }
   // At the value that has `rank` values before it; found as quickly as a key.
-  Iterator at_rank(std::size_t rank) const { return Iterator::at_rank(root_, rank); }
+  Iterator at_rank(std::size_t rank) const {
+    return Iterator(detail::TreeCursor::at_rank(root_, rank));
+  }
 
  protected:
-  friend const detail::Node* root_of_map(const MapView& map) { return map.root_; }
+  friend const detail::Node* const& root_of_map(const MapView& map) { return map.root_; }
 
   MapView() = default;
   explicit MapView(const detail::Node* root) : root_(root) {}
+
+  detail::TreePlace place_in_map(const Key& key) const {
+    return detail::search_tree(root_, detail::ObjectProbe<Key>{key});
+  }
 
   const detail::Node* root_ = nullptr;
 };
@@ -81,13 +94,12 @@ class FrozenMap : public MapView<Key, Value> {
  private:
   template <typename, typename>
   friend class PersistentMap;
-  using Tree = detail::MapTree<Key, Value>;
+  friend const detail::FrozenTree& tree_of_map(const FrozenMap& map) { return map.tree_; }
 
-  explicit FrozenMap(std::shared_ptr<Tree> tree)
-      : MapView<Key, Value>(tree->root()), tree_(tree), seen_(tree->generations().freeze()) {}
+  explicit FrozenMap(detail::FrozenTree tree)
+      : MapView<Key, Value>(tree.root), tree_(std::move(tree)) {}
 
-  std::shared_ptr<const Tree> tree_;  // the map goes on changing it
-  std::shared_ptr<const void> seen_;  // released before the tree
+  detail::FrozenTree tree_;
 };
 
 template <typename Key, typename Value>
@@ -95,7 +107,7 @@ class PersistentMap : public MapView<Key, Value> {
  public:
   using Frozen = FrozenMap<Key, Value>;
 
-  PersistentMap() : tree_(std::make_shared<Tree>()) {}
+  PersistentMap() : tree_(detail::layout_of_map<Key, Value>()) {}
   PersistentMap(const PersistentMap&) = delete;
 
   // Inserts, or replaces what is there.
@@ -103,104 +115,84 @@ class PersistentMap : public MapView<Key, Value> {
   // The same, and first calls `leaves` with the value that is replaced. It must not use the map.
   template <typename Leaves>
   void put(const Key& key, Value value, const Leaves& leaves) {
-    put_in_map(*this, key, std::move(value), leaves,
-               [](const auto& /*old*/, const auto& /*now*/) {});
-  }
-  // For a RecordMap: see MapTree::put().
-  friend void put_in_map(PersistentMap& map, const Key& key, Value value, const auto& leaves,
-                         const auto& arrives) {
-    map.reclaim(kReclaimedByChange);
-    map.tree_->put(key, std::move(value), leaves, [&](const auto& old, const auto& now) {
-      map.root_ = map.tree_->root();
-      arrives(old, now);
-    });
-    map.root_ = map.tree_->root();
+    const detail::Generation born = tree_.begin_change();
+    const detail::TreePlace place = this->place_in_map(key);
+    if (!place.is_found) {
+      const detail::KeyParts parts = detail::parts_of_object(key);
+      tree_.insert(place, parts, Cell::make(std::move(value), born));
+    } else {
+      Cell* const old = cell_at(place);
+      leaves(old->value());
+      if (tree_.may_overwrite(facts_of(old)) && old->overwrite(value)) return;
+      tree_.replace(place, {}, Cell::make(std::move(value), born));
+      tree_.retire(facts_of(old));  // behind the new one, which may be made of its bytes
+    }
+    this->root_ = tree_.root();
   }
 
   // False when it was not there.
   bool erase(const Key& key) { return erase(key, Ignore()); }
   template <typename Leaves>
   bool erase(const Key& key, const Leaves& leaves) {
-    reclaim(kReclaimedByChange);
-    if (!this->contains(key)) return false;
-    tree_->erase(key, leaves);
-    this->root_ = tree_->root();
+    tree_.begin_change();
+    const detail::TreePlace place = this->place_in_map(key);
+    if (!place.is_found) return false;
+    const Cell* const old = cell_at(place);
+    leaves(old->value());
+    tree_.erase(place);
+    tree_.retire(facts_of(old));
+    this->root_ = tree_.root();
     return true;
   }
 
-  void clear() { replace(std::make_shared<Tree>()); }
+  void clear() {
+    tree_.clear();
+    this->root_ = nullptr;
+  }
 
-  Frozen freeze() { return Frozen(tree_); }
+  Frozen freeze() { return Frozen(tree_.freeze()); }
 
   // For StateMachine::load(): each thread appends values to a run of its own, in the order of their
   // keys. At the end the map takes all runs over as its content. False, and nothing is changed,
   // when a run does not begin above the end of the one before it.
   using Run = detail::SortedRun<Key, Value>;
   bool adopt(std::vector<Run> runs) {
-    bool ascending = false;
-    detail::Node* root = Run::assemble(std::move(runs), ascending);
-    if (ascending) replace(std::make_shared<Tree>(root));
+    const bool ascending = tree_.adopt(Run::leaves_of(std::move(runs)));
+    this->root_ = tree_.root();
     return ascending;
   }
 
   // From now on a value that is replaced or erased stays readable until drop_old_values().
-  void keep_old_values() { tree_->generations().keep_old_values(); }
-  void drop_old_values() {
-    tree_->generations().drop_old_values();
-    old_trees_.clear();
-  }
+  void keep_old_values() { tree_.keep_old_values(); }
+  void drop_old_values() { tree_.drop_old_values(); }
 
   // Frees at most `objects_max` of the nodes and values that no frozen map sees any more.
-  void reclaim(std::size_t objects_max = SIZE_MAX) { tree_->generations().reclaim(objects_max); }
+  void reclaim(std::size_t objects_max = SIZE_MAX) { tree_.reclaim(objects_max); }
   // These two differ between replicas, so apply() must not depend on them.
   // Of nodes, since the last clear() or adopt(), because a frozen map saw the original.
-  std::uint64_t copied_bytes() const { return tree_->generations().copied_bytes(); }
+  std::uint64_t copied_bytes() const { return tree_.copied_bytes(); }
   // Of nodes and values that are not in the map any more.
-  std::uint64_t held_bytes() const { return tree_->generations().held_bytes(); }
-
-  friend detail::MapUsage usage_of_map(const PersistentMap& map) {
-    return {.old_bytes = map.held_bytes(),
-            .newest_view_bytes = map.tree_->generations().kept_since_freeze(),
-            .can_reclaim = map.tree_->generations().has_released_views()};
-  }
+  std::uint64_t held_bytes() const { return tree_.usage().old_bytes; }
 
   // For tests: walks the whole tree, and ends the process when it is not as it must be.
-  void check_invariants() const { tree_->check_invariants(); }
+  void check_invariants() const { tree_.check_invariants(); }
 
  private:
-  using Tree = detail::MapTree<Key, Value>;
+  template <typename, typename>
+  friend class MapLoader;
+  using Cell = detail::Cell<Value>;
   struct Ignore {
     void operator()(const Value& /*value*/) const {}
   };
-  // More than a change can leave behind.
-  static constexpr std::size_t kReclaimedByChange = 16;
 
-  void replace(std::shared_ptr<Tree> tree) {
-    if (tree_->generations().keeps_old_values()) {
-      tree->generations().keep_old_values();
-      old_trees_.push_back(tree_);
-    }
-    tree_ = std::move(tree);
-    this->root_ = tree_->root();
+  static Cell* cell_at(const detail::TreePlace& place) {
+    return const_cast<Cell*>(detail::cell_of<Value>(place.leaf, place.index));
+  }
+  static detail::OldCell facts_of(const Cell* cell) {
+    return {cell, cell->memory_bytes(), cell->born(), cell->is_lent()};
   }
 
-  std::shared_ptr<Tree> tree_;
-  std::vector<std::shared_ptr<Tree>> old_trees_;
+  detail::LiveTree tree_;
 };
-
-template <typename Key, typename Value>
-typename detail::Cell<Value>::Found MapView<Key, Value>::find(const Key& key) const {
-  if (root_ == nullptr) return {};
-  const detail::Node* node = root_;
-  while (!node->is_leaf) {
-    const auto* inner = detail::as_inner<Key>(node);
-    node = inner->children[detail::child_of(*inner, key)];
-    detail::prefetch<Key, Value>(node);
-  }
-  const auto* leaf = detail::as_leaf<Key, Value>(node);
-  const unsigned index = detail::lower_bound(leaf->keys, leaf->count, key);
-  if (index == leaf->count || detail::is_above(leaf->keys[index], key)) return {};
-  return leaf->cells[index]->found();
-}
 
 }  // namespace varve

@@ -6,28 +6,26 @@
 //
 //   for (const Job::Reader job : jobs.all().reversed().first(10)) ...  // the ten highest keys
 //
-// A range is valid as long as its map or view. A loop may change the map: it goes on with the next
-// key in its direction. Each function looks at the map as it is now, so call has_more() before a
-// loop that erases. Finding the ends of a range takes as long as finding a key.
+// A range is valid as long as its map or view. A loop may change the map: the loop goes on with the
+// next key in its direction. Each function looks at the map as it is now, so call has_more() before
+// a loop that erases. Finding the ends of a range takes as long as finding a key.
+//
+// A range is a std::ranges::forward_range, so the algorithms and views of std::ranges take it.
 #pragma once
 
-#include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <iterator>
 #include <memory>
-#include <optional>
+#include <ranges>
 #include <stdexcept>
-#include <string>
-#include <tuple>
+#include <type_traits>
 #include <utility>
+#include <variant>  // as detail/released_names.h says
 
-#include "varve/detail/key_parts.h"
-#include "varve/detail/key_reads.h"
-#include "varve/detail/owned_key.h"
-#include "varve/detail/record_entries.h"
+#include "varve/detail/key_function.h"
+#include "varve/detail/range_state.h"
 #include "varve/detail/whole_key.h"
 #include "varve/persistent_map.h"
 #include "varve/record_section.h"
@@ -36,106 +34,90 @@ namespace varve {
 
 template <typename Reader, typename Key, typename Value>
 class RecordRange {
-  using AnyEntries = detail::RecordEntries<Key, Value>;
-  using HeldKey = typename AnyEntries::Held;
-  using ReadAny = std::function<Reader(const typename AnyEntries::Iterator&)>;
+  static constexpr bool kIsOfIndex = std::is_same_v<Value, detail::NoValue> && requires(Key key) {
+    key.second;
+  };
+  using ReadAt = Reader (*)(const detail::RangeCursor&);
 
  public:
   using Entries = MapView<Key, Value>;
-  using Read = std::function<Reader(const typename Entries::Iterator&)>;
-  using Order = std::function<int(const Key&)>;  // see detail::order_to(); empty: all keys
+  using Read = std::function<Reader(const detail::MapIterator<Key, Value>&)>;
+  // Negative for the keys before the range, and positive for the keys after it. Empty: all keys.
+  using Order = std::function<int(const Key&)>;
 
-  // `changes` counts those of a live map, and is null for a frozen one.
+  // `changes` counts the changes of a live map, and is null for a frozen map.
   RecordRange(const Entries& entries, detail::KeySource source, const std::uint64_t* changes,
               Read read, Order order)
-      : RecordRange(AnyEntries(&entries), source, changes, std::move(read),
-                    AnyEntries::order_of_held(std::move(order))) {}
+      : state_(std::make_shared<Own>(source_of_own(entries, source, changes), std::move(read),
+                                     std::move(order))),
+        read_(Own::read_at) {}
 
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
-  // key, and that of the map.
+  // key, and the map's key.
   template <typename = void>
-  RecordRange after(Key key) const {
-    RecordRange rest = first(limit_);
-    rest.go_on_after(std::move(key));
-    return rest;
+  RecordRange after(Key key) const {  // NOLINT(*-value-param): as released
+    return after_parts(parts_of(key));
   }
-  RecordRange after(detail::WholeKey<Key> given) const requires detail::HasText<Key> {
-    return after(std::move(given.key));
+  RecordRange after(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+    if constexpr (detail::PlainKey<Key>)
+      return after_parts(key.parts);
+    else
+      return after_parts(parts_of(key.whole()));
   }
   RecordRange after(const detail::ConvertsToAll auto& key) const { return after<void>(key); }
-  // The same records from the highest key down. A later after() or first() follows that order.
-  // Throws std::logic_error after first().
+  template <typename Given>
+  requires(kIsOfIndex && !detail::NamesKey<Given, Key>) RecordRange after(Given&& /*one*/)
+  const {
+    static_assert(std::is_same_v<Given, Key>,
+                  "after() of an index takes two keys: after({key_in_index, key_in_map})");
+    return *this;
+  }
+  // The same records from the highest key down. A later after() or first() follows that order, so
+  // call reversed() before after() to page backwards. Throws std::logic_error after first().
   RecordRange reversed() const {
-    if (limit_ != SIZE_MAX) throw std::logic_error("reversed() must come before first()");
     RecordRange other = *this;
-    other.goes_backwards_ = !goes_backwards_;
+    other.state_.reverse();
     return other;
   }
-  // At most so many records.
+  // At most so many records. A second first() cannot raise that limit.
   RecordRange first(std::size_t count) const {
     RecordRange page = *this;
-    page.limit_ = count;
-    if (source_.is_live && count != SIZE_MAX) page.use_ = std::make_shared<std::atomic<Use>>();
+    page.state_.first(count);
     return page;
   }
 
-  std::size_t size() const { return std::min(find().count, limit_); }
-  bool empty() const { return first(std::min<std::size_t>(limit_, 1)).size() == 0; }
+  std::size_t size() const { return state_.size(); }
+  bool empty() const { return state_.empty(); }
   // Whether first() has left records out.
-  bool has_more() const {
-    const bool has = find().count > limit_;
-    if (use_ == nullptr) return has;
-    if (*use_ == Use::kNone) *use_ = Use::kAskedFirst;
-    if (*use_ == Use::kLoopWithMore && !has)
-      source_.map->suspect_slip_of_map(detail::MapSlip::kHasMoreAfterLoop);
-    return has;
-  }
+  bool has_more() const { return state_.has_more(); }
 
   class Iterator {
    public:
-    Iterator(const RecordRange& range, std::size_t rank)
-        : range_(range), at_(range.entries_.at_rank(rank)), rank_of_record_(rank) {
-      arrive();
-    }
+    using value_type = Reader;                           // NOLINT(*-identifier-naming)
+    using difference_type = std::ptrdiff_t;              // NOLINT(*-identifier-naming)
+    using iterator_concept = std::forward_iterator_tag;  // NOLINT(*-identifier-naming)
 
-    Reader operator*() const { return *record_; }
-    Iterator& operator++() {
-      --range_.limit_;
-      if (range_.changes_ != nullptr && *range_.changes_ != changes_seen_)
-        at_ = range_.entries_.at_rank(rank_of_record_ = range_.find().rank);
-      else if (range_.goes_backwards_)
-        at_ = range_.entries_.at_rank(--rank_of_record_);  // the rank below 0 is the end
-      else
-        ++at_;
-      arrive();
-      return *this;
+    Iterator() = default;  // at the end
+    Iterator(const RecordRange& range, std::size_t rank)
+        : at_(range.state_, rank), read_(range.read_) {}
+
+    Reader operator*() const { return read_(at_); }
+    Iterator& operator++() { return at_.step(), *this; }
+    Iterator operator++(int) {
+      Iterator before = *this;
+      return at_.step(), before;
     }
-    bool operator==(std::default_sentinel_t) const { return !record_; }
+    bool operator==(std::default_sentinel_t) const { return at_.at_end(); }
+    bool operator==(const Iterator& other) const { return at_ == other.at_; }
 
    private:
-    void arrive() {
-      record_.reset();
-      if (range_.limit_ == 0 || at_.at_end()) return;
-      const Bounds& bounds = range_.bounds_;
-      if (range_.goes_backwards_ ? bounds.is_early(at_.key()) : bounds.is_late(at_.key())) return;
-      record_ = range_.read_(at_);
-      if (range_.changes_ == nullptr) return;
-      changes_seen_ = *range_.changes_;
-      range_.go_on_after(detail::given_key(at_.key()));
-    }
+    friend class RecordRange;
+    explicit Iterator(const RecordRange& range) : at_(range.state_), read_(range.read_) {}
 
-    RecordRange range_;  // what is left of it
-    typename AnyEntries::Iterator at_;
-    std::size_t rank_of_record_;  // only a backward loop keeps it current
-    std::optional<Reader> record_;
-    std::uint64_t changes_seen_ = 0;
+    detail::RangeCursor at_;
+    ReadAt read_ = nullptr;
   };
-  Iterator begin() const {
-    const Found found = find();
-    if (use_ != nullptr && *use_ != Use::kAskedFirst)
-      *use_ = found.count > limit_ ? Use::kLoopWithMore : Use::kLoopOverAll;
-    return Iterator(*this, found.rank);
-  }
+  Iterator begin() const { return Iterator(*this); }
   std::default_sentinel_t end() const { return {}; }
 
  private:
@@ -143,66 +125,73 @@ class RecordRange {
   friend class Records;
   template <typename, auto>
   friend class IndexedRecords;
-  RecordRange(AnyEntries entries, detail::KeySource source, const std::uint64_t* changes,
-              ReadAny read, typename AnyEntries::Order order)
-      : entries_(entries),
-        source_(source),
-        changes_(changes),
-        read_(std::move(read)),
-        bounds_{std::move(order)} {}
+  explicit RecordRange(const detail::RecordSource& source) : state_(source), read_(read_at) {}
 
-  struct Bounds {
-    typename AnyEntries::Order order;
-    std::optional<Key> after{};
-    std::optional<Key> before{};
-
-    bool is_early(const HeldKey& key) const {
-      return (after && !detail::key_less<HeldKey>(*after, key)) || (order && order(key) < 0);
-    }
-    bool is_late(const HeldKey& key) const {
-      return (before && !detail::key_less<HeldKey>(key, *before)) || (order && order(key) > 0);
-    }
-  };
-  struct Found {
-    std::size_t rank = 0;   // at which a loop begins
-    std::size_t count = 0;  // without the limit
-  };
-  // Whether has_more() or a loop came first, and what the last loop saw.
-  enum class Use : std::uint8_t { kNone, kAskedFirst, kLoopWithMore, kLoopOverAll };
-
-  void go_on_after(Key key) { (goes_backwards_ ? bounds_.before : bounds_.after) = std::move(key); }
-
-  // A watch notes the gaps at both ends too, because a new record may appear there.
-  Found find() const {
-    detail::KeyRead* const read = detail::begin_read(source_, detail::is_less<Key>);
-    const std::size_t rank =
-        entries_.rank_after([this](const HeldKey& key) { return bounds_.is_early(key); });
-    const std::size_t end =
-        entries_.rank_after([this](const HeldKey& key) { return !bounds_.is_late(key); });
-    const std::size_t count = std::max(rank, end) - rank;
-    const Found found{goes_backwards_ ? end - 1 : rank, count};
-    if (read == nullptr) return found;
-    const std::size_t taken = std::min(count, limit_);
-    const std::size_t lowest = goes_backwards_ ? rank + count - taken : rank;
-    if (lowest > 0)
-      read->low = std::make_shared<Key>(detail::given_key(entries_.at_rank(lowest - 1).key()));
-    if (const auto next = entries_.at_rank(lowest + taken); !next.at_end())
-      read->high = std::make_shared<Key>(detail::given_key(next.key()));
-    read->includes = [bounds = bounds_](const void* erased) {
-      const Key& key = *static_cast<const Key*>(erased);
-      return !bounds.is_early(key) && !bounds.is_late(key);
-    };
-    return found;
+  static Reader read_at(const detail::RangeCursor& at) {
+    return detail::read_record<Reader>(at.record());
+  }
+  static detail::KeyParts parts_of(const Key& key) {
+    if constexpr (kIsOfIndex)
+      return detail::parts_of_entry(key);
+    else
+      return detail::parts_of_key(key);
+  }
+  RecordRange after_parts(const detail::KeyParts& key) const {
+    RecordRange rest = *this;
+    rest.state_.after(key);
+    return rest;
   }
 
-  AnyEntries entries_;
-  detail::KeySource source_;
-  const std::uint64_t* changes_;
-  ReadAny read_;
-  Bounds bounds_;
-  std::size_t limit_ = SIZE_MAX;
-  bool goes_backwards_ = false;
-  std::shared_ptr<std::atomic<Use>> use_;  // of a page of a live map, and of its copies
+  // For a range over a PersistentMap of the program.
+  struct Own final : detail::OwnRange {
+    Own(const detail::RecordSource& its_source, Read its_read, Order its_order)
+        : OwnRange(its_source), read(std::move(its_read)), keys(std::move(its_order)) {}
+    int order(const std::byte* slot) const override {
+      return keys ? keys(detail::KeptObject<Key>::in_slot(slot)) : 0;
+    }
+    static Reader read_at(const detail::RangeCursor& at) {
+      return static_cast<const Own*>(at.own())->read(typename Entries::Iterator(at.place()));
+    }
+    Read read;
+    Order keys;
+  };
+  static detail::RecordSource source_of_own(const Entries& entries, detail::KeySource source,
+                                            const std::uint64_t* changes) {
+    return {.root = &root_of_map(entries),
+            .own = detail::kOwnKeys<Key, parts_of>,
+            .changes = changes,
+            .watched = source};
+  }
+
+  detail::RangeState state_;
+  ReadAt read_;
 };
 
+// Makes a list of Cap'n Proto with a copy of each element of the range, and returns that list. The
+// range may also be a map, an index, or a view of std::views with numbers or texts.
+//
+//   varve::copy_to_list(jobs.in(view).all().first(100), answer, &Answer::Builder::initJobs);
+template <typename Range, typename Builder, typename List>
+List copy_to_list(Range&& range, std::type_identity_t<Builder> parent,
+                  List (Builder::*init)(unsigned)) {
+  unsigned count = 0;
+  if constexpr (requires { range.size(); })
+    count = static_cast<unsigned>(range.size());
+  else
+    for (auto at = range.begin(); at != range.end(); ++at) ++count;
+  List list = (parent.*init)(count);
+  unsigned index = 0;
+  for (const auto& element : std::forward<Range>(range))
+    if constexpr (requires { list.setWithCaveats(index, element); })
+      list.setWithCaveats(index++, element);
+    else
+      list.set(index++, element);
+  return list;
+}
+
 }  // namespace varve
+
+// An iterator has a copy of its range, so it may outlive that range.
+template <typename Reader, typename Key, typename Value>
+inline constexpr bool std::ranges::enable_borrowed_range<varve::RecordRange<Reader, Key, Value>> =
+    true;

@@ -10,8 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "varve/detail/key_reads.h"
 #include "varve/detail/map_usage.h"
+#include "varve/detail/record_source.h"
+#include "varve/detail/released_names.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/record_finder.h"
@@ -32,7 +33,7 @@ class FrozenSection {
   virtual ~FrozenSection() = default;
   virtual std::vector<RecordProducer> parts() const = 0;
   // Names each key of the map and of its indexes that has changed since an older freeze of that
-  // map.
+  // map. The key is a detail::KeySpan.
   using ChangedKey = std::function<void(const detail::KeySource&, const void* key)>;
   virtual void each_key_changed_since(const FrozenSection& /*older*/,
                                       const ChangedKey& /*changed*/) const {}
@@ -78,6 +79,7 @@ class RecordSection {
  protected:
   ~RecordSection() = default;
   const FrozenSection& frozen_in(const StateView& view) const;
+  const std::shared_ptr<std::atomic<const RecordSection*>>& wrong_page_of_state() const;
 
  private:
   RecordMaps& owning_maps_;

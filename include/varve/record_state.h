@@ -46,6 +46,7 @@ namespace varve {
 class RecordMaps : public StateMachine {
  public:
   RecordMaps(const RecordMaps&) = delete;
+  ~RecordMaps() override;
 
   SchemaInfo schema() const override;
   std::shared_ptr<const StateView> freeze() override;
@@ -61,10 +62,14 @@ class RecordMaps : public StateMachine {
   Result<RecordLookup> find_record(std::string_view key) const;
 
  protected:
-  explicit RecordMaps(capnp::StructSchema transaction) : transaction_(transaction) {}
+  explicit RecordMaps(capnp::StructSchema transaction);
 
   // Frees a little of what no frozen state sees any more.
   void reclaim();
+  // Checks the bytes, and gives the aligned message to `then`.
+  using ValidateRecordMaps = Result<void> (*)(const RecordMaps&, const capnp::word*);
+  Result<void> validate_in_record_maps(const detail::MessageCheck& check, Bytes transaction,
+                                       ValidateRecordMaps then) const;
 
  private:
   friend class RecordOverrides;
@@ -83,6 +88,8 @@ class RecordMaps : public StateMachine {
   bool record_maps_were_reset_ = false;
   // The first one of each kind that Varve has not taken yet.
   std::vector<std::pair<detail::MapSlip, const RecordSection*>> record_maps_slips_;
+  // Any thread sets it, also through a view that outlives the state.
+  const std::shared_ptr<std::atomic<const RecordSection*>> record_maps_wrong_page_;
 };
 
 // The part of a RecordState that answers queries.
@@ -150,16 +157,11 @@ class RecordState
   // Refuses what is no Transaction, and then asks the function above. Varve refuses such bytes also
   // when your class overrides this one.
   Result<void> validate(Bytes transaction) const override {
-    Result<void> known = check_message<Transaction>(
-        transaction, this->keeps_unknown_fields() ? UnknownFields::kKept : UnknownFields::kRefused);
-    if (!known) return known;
-    std::vector<std::byte> aligned;
-    if (reinterpret_cast<std::uintptr_t>(transaction.data()) % alignof(capnp::word) != 0) {
-      aligned.assign(transaction.begin(), transaction.end());
-      transaction = aligned;
-    }
-    return validate(capnp::readMessageUnchecked<Transaction>(
-        reinterpret_cast<const capnp::word*>(transaction.data())));
+    return this->validate_in_record_maps(detail::check_of<Transaction>(), transaction,
+                                         [](const RecordMaps& self, const capnp::word* words) {
+                                           return static_cast<const RecordState&>(self).validate(
+                                               capnp::readMessageUnchecked<Transaction>(words));
+                                         });
   }
   // validate({}) means no bytes, and not an empty Reader.
   Result<void> validate(std::initializer_list<std::byte> transaction) const {

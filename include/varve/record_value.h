@@ -1,4 +1,4 @@
-// One record in the state, such as a counter or the settings. Images hold it, unlike a plain
+// One record in the state, such as a counter or the settings. Images hold a value, unlike a plain
 // member.
 //
 //   varve::RecordValue<Counters> counters{*this, "counters"};
@@ -20,7 +20,7 @@ class RecordValue {
  public:
   using Reader = typename Record::Reader;
 
-  RecordValue(RecordMaps& state, std::string name) : map_(state, std::move(name)) {}
+  RecordValue(RecordMaps& state, const std::string& name) : map_(state, name) {}
 
   // Before the first change each field has its default.
   Reader get() const { return map_.find(detail::OnlyKey()).value_or(Reader()); }
@@ -29,11 +29,9 @@ class RecordValue {
   }
 
   void set(Reader record) { map_.put(record); }
-  template <std::invocable<typename Record::Builder> Change>
+  template <typename Change>
   void change(Change&& change) {
-    map_.begin_change();
-    const detail::OnlyKey key{};
-    map_.put_changed(map_.find_briefly(key).value_or(Reader()), &key, change);
+    map_.change(detail::OnlyKey(), std::forward<Change>(change));
   }
 
  private:

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/kj_error.h"
 #include "base/result.h"
+#include "library/state/map_names.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -82,6 +83,7 @@ Result<void> check_program(const StateMachine& machine) {
       return fail(
           ErrorCode::kInvalidArgument,
           fmt::format("timers are named {:?}; expected up to 57 bytes of [a-z0-9_]", set->name()));
+  TRY(check_map_names_differ(machine));
   return check_schema(machine.schema());
 }
 

@@ -2,11 +2,13 @@
 #include <fmt/format.h>
 #include <kj/debug.h>
 
+#include <cstring>
 #include <string>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "library/records/canonical_copy.h"
 #include "library/records/canonical_form.h"
 #include "library/records/message_shape.h"
 #include "library/records/residue_scope.h"
@@ -48,14 +50,46 @@ Residue ResidueScope::of(capnp::StructSchema type) {
   return scope->types_->contains(type.getProto().getId()) ? Residue::kCleared : Residue::kUnsure;
 }
 
+MessageBytes::MessageBytes(const detail::MessageCheck& check, capnp::AnyStruct::Reader root)
+    : words_(root.canonicalize()), check_(&check) {
+  if (auto cleared = check.without_residue(bytes(), false); cleared.size() > 0)
+    words_ = kj::mv(cleared);
+}
+
+MessageBytes::MessageBytes(const detail::MessageCheck& check, capnp::MessageBuilder& message)
+    : check_(&check) {
+  const CanonicalCopy copy(message);
+  words_ = check.without_residue(copy.bytes(), true);
+  if (words_.size() > 0) return;
+  words_ = kj::heapArray<capnp::word>(copy.bytes().size() / sizeof(capnp::word));
+  std::memcpy(words_.asBytes().begin(), copy.bytes().data(), copy.bytes().size());
+}
+
+MessageBytes::MessageBytes(MessageBytes&& other) noexcept = default;
+MessageBytes& MessageBytes::operator=(MessageBytes&& other) noexcept = default;
+MessageBytes::~MessageBytes() = default;
+
+Bytes MessageBytes::bytes() const {
+  return bytes_of_words(words_);
+}
+
+MessageBytes::operator std::string() const {
+  return {words_.asChars().begin(), words_.asChars().size()};
+}
+
 void MessageBytes::expect_type(capnp::StructSchema wanted) const {
-  KJ_REQUIRE(type_.getProto().getId() == wanted.getProto().getId(), "a message has another type",
-             type_.getShortDisplayName(), wanted.getShortDisplayName());
+  const capnp::StructSchema type = check_->type();
+  KJ_REQUIRE(type == wanted || type.getProto().getId() == wanted.getProto().getId(),
+             "a message has another type", type.getShortDisplayName(),
+             wanted.getShortDisplayName());
 }
 
 MessageView::MessageView(Bytes bytes) : MessageView(bytes, words_allowed_in(bytes)) {}
 
 namespace detail {
+
+SmallMessage::SmallMessage() : builder(kj::arrayPtr(first_segment, std::size(first_segment))) {}
+SmallMessage::~SmallMessage() noexcept(false) = default;
 
 MessageCheck::MessageCheck(capnp::StructSchema type)
     : type_(type), shape_(MessageShape::of(schema_of({type}).compiled, type.getProto().getId())) {}
@@ -79,13 +113,12 @@ bool MessageCheck::fits_exactly(Bytes bytes) const {
   return shape_ != nullptr && shape_->fit_of(bytes) == Fit::kFits;
 }
 
-void MessageCheck::clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const {
-  if (shape_ == nullptr || !shape_->can_have_residue()) return;
+kj::Array<capnp::word> MessageCheck::without_residue(Bytes message, bool has_new_root) const {
+  if (shape_ == nullptr || !shape_->can_have_residue()) return nullptr;
   const Residue residue = ResidueScope::of(type_);
   const bool only_root = residue == Residue::kUnsure;
-  if (residue == Residue::kKept || (only_root && !has_new_root)) return;
-  kj::Array<capnp::word> cleared = shape_->without_residue(bytes_of_words(message), only_root);
-  if (cleared.size() > 0) message = kj::mv(cleared);
+  if (residue == Residue::kKept || (only_root && !has_new_root)) return nullptr;
+  return shape_->without_residue(message, only_root);
 }
 
 }  // namespace detail

@@ -1,4 +1,4 @@
-#include "varve/detail/generations.h"
+#include "library/records/generations.h"
 
 #include <algorithm>
 

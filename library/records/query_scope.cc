@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "library/records/key_search.h"
 #include "library/records/record_overrides.h"
 #include "varve/query.h"
 
@@ -99,36 +100,13 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
   return nullptr;
 }
 
-detail::KeyRead* detail::begin_read(const KeySource& source,
-                                    bool (*less)(const void*, const void*)) {
+detail::KeyRead* detail::begin_read(const KeySource& source) {
   KeyRead* const read =
-      innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, less});
+      innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, is_less_key});
   if (source.is_live) source.map->begin_use();
   if (innermost_query == nullptr && source.strays != nullptr && source.strays->queries > 0)
     ++source.strays->count;
   return read;
-}
-
-void detail::drop_shared_nodes(std::vector<const Node*>& one, std::vector<const Node*>& other) {
-  // Mostly the two lists have the same nodes at the same places.
-  std::size_t kept = 0;
-  if (one.size() == other.size()) {
-    for (std::size_t i = 0; i < one.size(); ++i) {
-      if (one[i] == other[i]) continue;
-      one[kept] = one[i];
-      other[kept++] = other[i];
-    }
-    one.resize(kept);
-    other.resize(kept);
-  }
-  std::vector<const Node*> both = one;
-  both.insert(both.end(), other.begin(), other.end());
-  std::ranges::sort(both);
-  const auto is_shared = [&both](const Node* node) {
-    return std::ranges::equal_range(both, node).size() > 1;
-  };
-  std::erase_if(one, is_shared);
-  std::erase_if(other, is_shared);
 }
 
 }  // namespace varve

@@ -1,6 +1,6 @@
 // Marks a thread while it runs a query or a call. Such a thread must not use the live maps of that
 // state machine, and it learns of its view and its caller here. For a watch, the scope notes what
-// the answer depends on (varve/detail/key_reads.h).
+// the answer depends on (library/records/key_reads.h).
 #pragma once
 
 #include <atomic>
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "library/records/key_reads.h"
 #include "varve/record_state.h"
 
 namespace varve {

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/check.h"
 #include "base/result.h"
 #include "library/records/query_scope.h"
 #include "library/records/record_overrides.h"
@@ -21,12 +20,33 @@ constexpr std::size_t kReclaimedPerTransaction = 16;
 
 RecordSection::RecordSection(RecordMaps& state, std::string name, capnp::StructSchema type)
     : owning_maps_(state), name_(std::move(name)), type_(type), index_(state.maps_.size()) {
-  for (const RecordSection* other : state.maps_) CHECK(other->name() != name_, name_);
   state.maps_.push_back(this);
 }
 
 const FrozenSection& RecordSection::frozen_in(const StateView& view) const {
   return *dynamic_cast<const FrozenMaps&>(view).sections.at(index_);
+}
+
+const std::shared_ptr<std::atomic<const RecordSection*>>& RecordSection::wrong_page_of_state()
+    const {
+  return owning_maps_.record_maps_wrong_page_;
+}
+
+RecordMaps::RecordMaps(capnp::StructSchema transaction)
+    : transaction_(transaction),
+      record_maps_wrong_page_(std::make_shared<std::atomic<const RecordSection*>>()) {}
+
+RecordMaps::~RecordMaps() = default;
+
+Result<void> RecordMaps::validate_in_record_maps(const detail::MessageCheck& check,
+                                                 Bytes transaction, ValidateRecordMaps then) const {
+  TRY(check(transaction, keeps_unknown_fields() ? UnknownFields::kKept : UnknownFields::kRefused));
+  std::vector<std::byte> aligned;
+  if (reinterpret_cast<std::uintptr_t>(transaction.data()) % alignof(capnp::word) != 0) {
+    aligned.assign(transaction.begin(), transaction.end());
+    transaction = aligned;
+  }
+  return then(*this, reinterpret_cast<const capnp::word*>(transaction.data()));
 }
 
 SchemaInfo RecordMaps::schema() const {

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/check.h"
 #include "base/flag.h"
 #include "base/result.h"
 #include "library/records/change_rule.h"
@@ -86,6 +87,16 @@ std::vector<RecordOverrides::Slip> RecordOverrides::take_slips(RecordMaps& state
   return slips;
 }
 
+std::string RecordOverrides::take_wrong_page(RecordMaps& state) {
+  std::atomic<const RecordSection*>& noted = *state.record_maps_wrong_page_;
+  if (noted.load(std::memory_order_relaxed) == nullptr) return {};
+  return fmt::format(
+      "a page of \"{}\" was made by after(key).reversed().first(count), so it begins at the far "
+      "end "
+      "for each key: to page backwards, write reversed().after(key)",
+      noted.exchange(nullptr)->name());
+}
+
 void RecordSection::begin_use() const {
   using Phase = RecordMaps::RecordMapsPhase;
   Phase phase = owning_maps_.record_maps_phase_;
@@ -107,7 +118,10 @@ Result<void> RecordMaps::finish_load() {
   return record_maps_loaded_;
 }
 
+// A start refuses a repeated name, but cannot see maps that are a member of another machine.
 void RecordMaps::reset() {
+  for (const RecordSection* map : maps_)
+    CHECK(std::ranges::count(maps_, map->name(), &RecordSection::name) == 1, map->name());
   if (record_maps_phase_ != RecordMapsPhase::kStaleAndUsed)
     record_maps_phase_ = RecordMapsPhase::kCurrent;
   for (RecordSection* map : maps_) map->clear();

@@ -35,6 +35,8 @@ class RecordOverrides {
   // Those since the last call.
   static std::vector<Slip> take_slips(RecordMaps& state);
   static bool has_slips(const RecordMaps& state) { return !state.record_maps_slips_.empty(); }
+  // Empty: no range has paged wrongly since the last call. A query may show this sign too.
+  static std::string take_wrong_page(RecordMaps& state);
 
   static void reclaim(RecordMaps& state) { state.reclaim(); }
   static void reclaim(RecordMaps& state, std::size_t objects_max) {

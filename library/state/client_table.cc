@@ -11,12 +11,12 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "fsimage/own_sections.h"
 
 namespace varve {
 namespace {
 
 constexpr std::uint32_t kSectionId = 65'535;  // the highest one; varve/image.h leaves it free
-constexpr const char* kSectionName = "varve_answers";
 
 constexpr std::uint32_t kSkipped = 1;
 
@@ -194,7 +194,7 @@ void ClientTable::save(const Frozen& frozen, ImageSink& sink) {
       parts.push_back(part_from(frozen, at, index));
   if (!parts.empty())
     sink.add_section({.id = kSectionId,
-                      .name = kSectionName,
+                      .name = std::string(kAnswersSection),
                       .compress = true,
                       .check = MapLoader<AnswerKey>::check(key_of)},
                      std::move(parts));

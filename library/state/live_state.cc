@@ -12,6 +12,7 @@
 #include "library/records/residue_scope.h"
 #include "library/state/apply_scope.h"
 #include "library/state/image_proof.h"
+#include "library/state/map_names.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -51,8 +52,27 @@ void LiveState::set_loading(bool is_loading) {
   std::atomic_ref(detail::MachineHooks::of(machine_).is_loading).store(is_loading);
 }
 
+// Earlier releases have started such a program, and its log may be the only copy of its state.
+Result<void> LiveState::check_map_names(const Journal& journal) {
+  std::string defect = defect_of_map_names(machine_);
+  if (!defect.empty() && applied_.value == 0 && journal.status().last.value == 0)
+    return fail(ErrorCode::kInvalidArgument, defect);
+  if (defect.empty()) defect = clash_of_map_names(machine_);
+  if (defect.empty()) return ok();
+  program_.suspicions()->report(Suspicion::kMapName, defect);
+  checks_->log_suspicions();
+  return ok();
+}
+
+void LiveState::report_wrong_page() const {
+  if (maps_ == nullptr) return;
+  if (std::string text = RecordOverrides::take_wrong_page(*maps_); !text.empty()) [[unlikely]]
+    program_.suspicions()->report(Suspicion::kWrongPage, std::move(text));
+}
+
 // Stored logs must replay as they did, so a slip keeps its result (R123).
 std::optional<ApplyFailure> LiveState::report_slips(TxId txid) {
+  report_wrong_page();
   if (maps_ == nullptr || !RecordOverrides::has_slips(*maps_)) [[likely]]
     return std::nullopt;
   const std::vector<RecordOverrides::Slip> slips = RecordOverrides::take_slips(*maps_);
@@ -86,6 +106,7 @@ Status::Memory LiveState::memory() const {
 }
 
 std::vector<std::string> LiveState::suspicions() const {
+  report_wrong_page();
   if (checks_ != nullptr) checks_->log_suspicions();
   return program_.suspicions()->all();
 }

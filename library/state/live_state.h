@@ -48,6 +48,8 @@ class LiveState {
 
   // Before the first load. `skip`: Options::skip_transaction. Further calls keep the notes.
   void open(Seams seams, const ApplyNotesOptions& options, const Journal& journal, TxId skip);
+  // After a start has read the log. Only a new journal refuses a name that no image can hold.
+  Result<void> check_map_names(const Journal& journal);
   // The process stops: nothing is applied any more.
   // If has_running_checks(), wait for end_checks() first.
   void close();
@@ -130,6 +132,7 @@ class LiveState {
   void set_loading(bool is_loading);
   std::optional<ApplyFailure> report_slips(TxId txid);
   Result<void> report_slips_of_start();
+  void report_wrong_page() const;
   void stop_as_outdated(TxId txid, std::string why);
   bool enter(const TransactionCursor& transaction);
   bool apply_expiry(const TransactionCursor& record);

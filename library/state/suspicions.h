@@ -25,7 +25,9 @@ enum class Suspicion : std::uint8_t {
   kInvalidTransaction,
   kChangedReplay,
   kChangedView,
-  kMapSlip,  // and one more for each further detail::MapSlip
+  kMapName,    // it never stops a program
+  kWrongPage,  // the same
+  kMapSlip,    // and one more for each further detail::MapSlip
 };
 
 class Suspicions {

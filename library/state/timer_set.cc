@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "library/records/change_rule.h"
+#include "library/records/key_copier.h"
 #include "library/records/record_overrides.h"
 #include "library/state/apply_scope.h"
 #include "varve/calls.h"
@@ -24,7 +25,7 @@ TimerSet::TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& n
       on_expiry_(std::move(on_expiry)),
       next_(std::exchange(MachineHooks::of(machine).timers, this)),
       map_(maps, name + kTimersSuffix) {
-  map_.indexes_.push_back(this);
+  map_.map_.table().set_follower(*this);
   if (&machine != &maps) MachineHooks::of(maps).outer = &machine;
 }
 
@@ -53,8 +54,13 @@ bool TimerSet::has_timers(const SectionInfo& section) {
          section.record_type == capnp::typeId<schema::Timer>();
 }
 
-Result<TextKey> TimerSet::key_of_stored(Bytes timer) {
-  return decltype(map_)::key_of_stored(timer);
+Result<std::string> TimerSet::key_of_stored(Bytes timer) {
+  std::string text;
+  KeyTaker taker([&text](const KeyParts& key) { text = text_of(key.parts[0]); });
+  using Reader = schema::Timer::Reader;
+  TRY(RecordTable::key_of_stored(
+      key_of_record<Reader, &Reader::getKey, give_key<capnp::Text::Reader>>, timer, taker));
+  return text;
 }
 
 std::shared_ptr<const TimerRecords> TimerSet::freeze() {
@@ -84,23 +90,19 @@ bool TimerSet::remove(const std::string& key) {
   return map_.erase(key);
 }
 
-void TimerSet::update(const std::string& key, std::optional<Bytes> /*before*/,
-                      std::optional<Bytes> now) {
+void TimerSet::on_change(KeySpan key, Bytes record) {
   const std::scoped_lock lock(mutex_);
   if (counter_ == nullptr) return;
-  const schema::Timer::Reader timer = now ? decltype(map_)::read(*now) : schema::Timer::Reader();
-  counter_->on_change(key, now ? &timer : nullptr);
+  const std::string text(text_of(key.parts[0]));
+  if (record.empty()) return counter_->on_change(text, nullptr);
+  const auto timer = read_record<schema::Timer::Reader>(words_of(record));
+  counter_->on_change(text, &timer);
 }
 
 // No image is loaded during a term, so the map was cleared.
-void TimerSet::rebuild() {
+void TimerSet::on_new_content() {
   const std::scoped_lock lock(mutex_);
   if (counter_ != nullptr) counter_->on_clear();
-}
-
-std::unique_ptr<const FrozenSection> TimerSet::freeze(const TimerRecords& /*records*/,
-                                                      StrayReads& /*strays*/) {
-  return nullptr;
 }
 
 void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {

@@ -11,6 +11,7 @@
 
 #include "editlog/control.capnp.h"
 #include "editlog/format/control.h"
+#include "library/records/record_table.h"
 #include "varve/timers.h"
 
 namespace varve {
@@ -30,8 +31,8 @@ class TimerCounter {
   ~TimerCounter() = default;
 };
 
-// It follows its map as an index does, so the counter hears each change.
-class detail::TimerSet final : private MapIndex<TimerRecords> {
+// It follows its map, so the counter hears each change.
+class detail::TimerSet final : private RecordTable::Follower {
  public:
   TimerSet(StateMachine& machine, RecordMaps& maps, const std::string& name,
            Timers::OnExpiry on_expiry);
@@ -43,7 +44,7 @@ class detail::TimerSet final : private MapIndex<TimerRecords> {
 
   // With these two, a MapLoader loads the timers of an image without their program.
   static bool has_timers(const SectionInfo& section);
-  static Result<TextKey> key_of_stored(Bytes timer);
+  static Result<std::string> key_of_stored(Bytes timer);
 
   const std::string& name() const { return name_; }
   const TimerRecords& records() const { return map_; }
@@ -63,11 +64,8 @@ class detail::TimerSet final : private MapIndex<TimerRecords> {
   std::mutex& mutex() { return mutex_; }
 
  private:
-  void update(const std::string& key, std::optional<Bytes> before,
-              std::optional<Bytes> now) override;
-  void rebuild() override;
-  std::unique_ptr<const FrozenSection> freeze(const TimerRecords& records,
-                                              StrayReads& strays) override;
+  void on_change(KeySpan key, Bytes record) override;
+  void on_new_content() override;
 
   const StateMachine& machine_;
   RecordMaps& maps_;

@@ -6,6 +6,7 @@
 #include <random>
 #include <set>
 
+#include "library/records/key_as_text.h"
 #include "library/records/query_scope.h"
 #include "tests/library/crew.h"
 #include "tests/library/records/memory_image.h"
@@ -64,11 +65,10 @@ std::set<std::string> keys_changed(const StateView& before, const StateView& now
   const auto items_in = [](const StateView& view) -> const FrozenSection& {
     return *dynamic_cast<const FrozenMaps&>(view).sections.at(0);
   };
-  items_in(now).each_key_changed_since(items_in(before),
-                                       [&](const detail::KeySource& source, const void* key) {
-                                         if (source.index == 0)
-                                           keys.insert(*static_cast<const std::string*>(key));
-                                       });
+  items_in(now).each_key_changed_since(
+      items_in(before), [&](const detail::KeySource& source, const void* key) {
+        if (source.index == 0) keys.insert(text_of_key(*static_cast<const detail::KeySpan*>(key)));
+      });
   return keys;
 }
 

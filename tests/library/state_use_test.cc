@@ -127,6 +127,60 @@ TEST_F(StateUse, R123_with_stop_on_suspicion_a_slip_is_not_acknowledged) {
   EXPECT_THAT(replica_->status().failure, HasSubstr("\"stamp\" was changed"));
 }
 
+TEST_F(StateUse, R123_a_wrong_page_of_a_view_is_reported_and_stops_nothing) {
+  Options strict = options();
+  strict.stop_on_suspicion = true;
+  start(strict);
+  ASSERT_TRUE(commit("put", "b"));
+  std::shared_ptr<const StateView> view;
+  replica_->inspect([&] { view = state_.freeze(); });
+  const auto page = state_.items.in(*view).all().after("a").reversed().first(1);
+  EXPECT_EQ((*page.begin()).getKey(), "b");
+  EXPECT_TRUE(commit("put", "c"));
+  EXPECT_THAT(replica_->status().suspicions, ElementsAre(HasSubstr("reversed().after(key)")));
+}
+
+struct NamedMap : RecordState<crew::Item> {
+  explicit NamedMap(const std::string& name) : items(*this, name) {}
+  using RecordState::apply;
+  Reply apply(TxId /*txid*/, crew::Item::Reader item) override { return items.put(item), Reply(); }
+
+  RecordValue<crew::Item> value{*this, "value"};
+  RecordMap<crew::Item, &crew::Item::Reader::getKey> items;
+};
+
+TEST_F(StateUse, a_new_journal_refuses_a_wrong_or_repeated_name_of_a_map) {
+  for (const std::string& name :
+       std::vector<std::string>{"runningJobs", "value", std::string(65, 'n')}) {
+    NamedMap state(name);
+    const auto engine = Engine::open(options(), state);
+    ASSERT_FALSE(engine) << name;
+    EXPECT_THAT(engine.error().text(), HasSubstr('"' + name + '"'));
+    const auto replica = Replica::start(options(), {}, state);
+    ASSERT_FALSE(replica) << name;
+    EXPECT_THAT(replica.error().text(), HasSubstr('"' + name + '"'));
+  }
+}
+
+TEST_F(StateUse, the_name_of_a_section_of_varve_is_only_reported) {
+  NamedMap state("varve_answers");
+  EXPECT_THAT(Engine::open(options(), state).value()->status().suspicions,
+              ElementsAre(HasSubstr("\"varve_answers\"")));
+}
+
+TEST_F(StateUse, a_stored_log_starts_under_a_wrong_name_and_the_program_is_told) {
+  NamedMap right("running_jobs");
+  NamedMap wrong("runningJobs");
+  Options strict = options();
+  strict.stop_on_suspicion = true;
+  auto engine = Engine::open(strict, right).value();
+  ASSERT_TRUE(engine->submit(make_message<crew::Item>([](auto item) { item.setKey("a"); })).get());
+  engine.reset();
+  engine = Engine::open(strict, wrong).value();
+  EXPECT_THAT(engine->status().suspicions, ElementsAre(HasSubstr("\"runningJobs\", so no image")));
+  engine->inspect([&] { EXPECT_TRUE(wrong.items.contains("a")); });
+}
+
 TEST_F(StateUse, R123_a_start_tells_of_the_record_of_a_constructor) {
   Options strict = options();
   strict.stop_on_suspicion = true;

@@ -88,7 +88,7 @@ class OwnSectionCheck final : public ImageSource {
 
  private:
   using TimerSet = detail::TimerSet;
-  using TimerLoader = MapLoader<detail::TextKey>;
+  using TimerLoader = MapLoader<std::string>;
 
   Result<void> declare() {
     clients_.load(*this);

@@ -7,11 +7,10 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <type_traits>
 #include <utility>
 
-#include "varve/detail/generations.h"
 #include "varve/detail/map_memory.h"
+#include "varve/detail/map_node.h"
 
 namespace varve::detail {
 
@@ -99,17 +98,5 @@ class Cell<NoValue> {
   static std::size_t memory_bytes() { return 0; }
   static bool is_lent() { return false; }
 };
-
-// Stands for the pointer to that one cell, and takes an eighth of its room in a leaf.
-struct NoCell {
-  NoCell() = default;
-  // NOLINTBEGIN(*-explicit-*): it converts as a pointer does
-  NoCell(Cell<NoValue>* /*cell*/) {}
-  operator Cell<NoValue>*() const { return Cell<NoValue>::make({}, kFirstGeneration); }
-  // NOLINTEND(*-explicit-*)
-  Cell<NoValue>* operator->() const { return *this; }
-};
-template <typename Value>
-using CellPointer = std::conditional_t<std::is_same_v<Value, NoValue>, NoCell, Cell<Value>*>;
 
 }  // namespace varve::detail

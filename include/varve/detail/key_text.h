@@ -10,6 +10,11 @@
 
 namespace varve::detail {
 
+template <typename Key>
+concept HasSomeParts = (std::tuple_size<Key>::value > 0) && requires(Key& key) {
+  std::get<0>(key);
+};
+
 // Reads an integer, a std::string, or a pair or tuple of them with "/" between the parts. Returns
 // false for another text, and for keys of all other types.
 template <typename Key>
@@ -20,7 +25,7 @@ bool read_key(std::string_view text, Key& key) {
   } else if constexpr (requires { std::from_chars(text.data(), text.data(), key); }) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), key);
     return error == std::errc() && end == text.data() + text.size();
-  } else if constexpr (requires { std::tuple_size<Key>::value, std::get<0>(key); }) {
+  } else if constexpr (HasSomeParts<Key>) {
     std::size_t parts_left = std::tuple_size_v<Key>;
     const auto read_part = [&](auto& part) {
       if (--parts_left == 0) return read_key(text, part);
@@ -43,7 +48,7 @@ std::string key_as_text(const Key& key) {
   } else if constexpr (std::is_arithmetic_v<Key> && sizeof(Key) <= sizeof(double)) {
     std::array<char, 32> digits{};
     return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), +key).ptr};
-  } else if constexpr (requires { std::tuple_size<Key>::value, std::get<0>(key); }) {
+  } else if constexpr (HasSomeParts<Key>) {
     const auto join = [](const auto&... parts) {
       return (... + (detail::key_as_text(parts) + '/'));
     };

@@ -1,180 +1,129 @@
-// The nodes of a map's copy-on-write B+-tree. Leaves hold keys and values. Inner nodes hold
-// children, the smallest key that may stand in each child, and how many values each child holds.
+// The nodes of a map's copy-on-write B+-tree, and the ways to read them. Leaves hold keys and
+// values. Inner nodes hold children, the smallest key that may stand in each child, and how many
+// values each child holds. The keys come last, so all trees share these types.
 #pragma once
 
-#include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "varve/detail/cell.h"
-#include "varve/detail/key_order.h"
-#include "varve/detail/node_key.h"
-
 namespace varve::detail {
+
+// A view of generation g sees what was made in g and before.
+using Generation = std::uint64_t;
+inline constexpr Generation kFirstGeneration = 1;
+using Destroy = void (*)(const void*);
 
 inline constexpr unsigned kFanout = 32;
 // Of inner nodes: merging keeps them at 8 children or more, but for the outermost.
 inline constexpr unsigned kHeightMax = 12;
 
-struct Node : InMapMemory {
+struct Node {
   Node(Generation generation, bool leaf) : born(generation), is_leaf(leaf) {}
+  // The bytes of one key. `key_bytes` is that of the tree's TreeLayout.
+  const std::byte* slot(unsigned index, std::size_t key_bytes) const {
+    return reinterpret_cast<const std::byte*>(this) + keys_offset + (index * key_bytes);
+  }
+
   Generation born;
-  std::uint16_t count = 0;
+  std::uint32_t bytes = 0;  // with the keys
+  std::uint16_t keys_offset = 0;
+  std::uint8_t count = 0;
   bool is_leaf;
 };
+static_assert(sizeof(Node) == 16);
 
-template <typename Key, typename Value>
+// The leaf of an index has no values, so it is a Node with keys.
 struct Leaf : Node {
-  explicit Leaf(Generation generation) : Node(generation, true) {}
-  std::array<NodeKey<Key>, kFanout> keys;
-  std::array<CellPointer<Value>, kFanout> cells;
+  const void* cells[kFanout];
 };
 
-template <typename Key>
+// keys[i] <= every key below children[i] < keys[i + 1]; keys[0] is neither read nor owned.
 struct Inner : Node {
-  explicit Inner(Generation generation) : Node(generation, false) {}
-  // keys[i] <= every key below children[i] < keys[i + 1]; keys[0] is neither read nor owned.
-  std::array<NodeKey<Key>, kFanout> keys;
-  std::array<Node*, kFanout> children;
-  std::array<std::uint32_t, kFanout> counts;  // of values below
+  Node* children[kFanout];
+  std::uint32_t counts[kFanout];  // of values below
 };
 
-template <typename Key, typename Value>
-Leaf<Key, Value>* as_leaf(Node* node) {
-  return static_cast<Leaf<Key, Value>*>(node);
+inline const void* cell_at(const Node* leaf, unsigned index) {
+  return static_cast<const Leaf*>(leaf)->cells[index];
 }
-template <typename Key, typename Value>
-const Leaf<Key, Value>* as_leaf(const Node* node) {
-  return static_cast<const Leaf<Key, Value>*>(node);
-}
-template <typename Key>
-Inner<Key>* as_inner(Node* node) {
-  return static_cast<Inner<Key>*>(node);
-}
-template <typename Key>
-const Inner<Key>* as_inner(const Node* node) {
-  return static_cast<const Inner<Key>*>(node);
+std::size_t values_below(const Node* node);  // 0 for null
+
+// Where a key stands, or would stand. It is valid until the tree changes.
+struct TreePlace {
+  const Node* leaf = nullptr;              // null: the tree is empty
+  std::uint8_t children[kHeightMax] = {};  // the way from the root
+  std::uint8_t depth = 0;
+  std::uint8_t index = 0;  // may be the leaf's count
+  bool is_found = false;
+};
+
+// Returns `first`, plus the number of keys from there on that are below the wanted key, or also
+// equal to it. The loop has no branch that depends on the keys.
+template <bool kOrEqual, typename Probe>
+unsigned keys_below(const Node* node, unsigned first, const Probe& probe) {
+  const std::size_t bytes = probe.key_bytes();
+  const std::byte* const slots = node->slot(0, bytes);
+  std::size_t low = first;
+  for (std::size_t high = node->count; low < high;) {
+    const std::size_t middle = (low + high) / 2;
+    probe.look_ahead(slots + (low * bytes), static_cast<unsigned>(high - low));
+    const std::byte* const slot = slots + (middle * bytes);
+    const bool passes = kOrEqual ? probe.is_not_above(slot) : probe.is_below(slot);
+    low = passes ? middle + 1 : low;
+    high = passes ? high : middle;
+  }
+  return static_cast<unsigned>(low);
 }
 
-// Fetches what a search in the node may look at, all at once instead of step by step.
-template <typename Key, typename Value>
-void prefetch(const Node* node) {
+// The probe compares the key in a slot with the wanted key: is_below(), and is_not_above().
+template <typename Probe>
+TreePlace search_tree(const Node* node, const Probe& probe) {
   constexpr std::size_t kCacheLine = 64;
-  for (std::size_t offset = 0; offset < sizeof(Leaf<Key, Value>); offset += kCacheLine)
-    __builtin_prefetch(reinterpret_cast<const char*>(node) + offset);
-}
-
-// The texts of a node lie all over the heap. While a search compares the middle one of these keys,
-// this fetches the two that it may compare next.
-template <typename Key>
-[[gnu::always_inline]] inline void prefetch_next_texts(const NodeKey<Key>* keys, unsigned count) {
-  if constexpr (std::is_same_v<Key, TextKey>) {
-    keys[count / 4].prefetch_text();
-    keys[std::min((count + (count / 2) + 1) / 2, count - 1)].prefetch_text();
-  }
-}
-
-// How many of the first `count` keys are smaller than `key`. The loop has no branch that depends on
-// the keys.
-template <typename Key>
-unsigned lower_bound(const std::array<NodeKey<Key>, kFanout>& keys, unsigned count,
-                     const Key& key) {
-  unsigned first = 0;
-  while (count > 0) {
-    const unsigned half = count / 2;
-    detail::prefetch_next_texts(&keys[first], count);
-    const bool smaller = detail::is_below(keys[first + half], key);
-    first = smaller ? first + half + 1 : first;
-    count = smaller ? count - half - 1 : half;
-  }
-  return first;
-}
-
-// The child below which `key` stands if it is there.
-template <typename Key>
-unsigned child_of(const Inner<Key>& inner, const Key& key) {
-  unsigned first = 1;
-  unsigned count = inner.count - 1u;
-  while (count > 0) {
-    const unsigned half = count / 2;
-    detail::prefetch_next_texts(&inner.keys[first], count);
-    const bool right = !detail::is_above(inner.keys[first + half], key);
-    first = right ? first + half + 1 : first;
-    count = right ? count - half - 1 : half;
-  }
-  return first - 1;
-}
-
-template <typename Key>
-std::uint32_t values_below(const Node* node) {
-  if (node->is_leaf) return node->count;
-  const auto* inner = as_inner<Key>(node);
-  std::uint32_t sum = 0;
-  for (unsigned i = 0; i < inner->count; i++) sum += inner->counts[i];
-  return sum;
-}
-
-// How many keys pass `is_early`, which holds for all keys up to some point.
-template <typename Key, typename Value, typename IsEarly>
-std::size_t rank_after(const Node* node, const IsEarly& is_early) {
-  if (node == nullptr) return 0;
-  const auto count_early = [&](const auto& keys, unsigned first) {
-    const auto end =
-        std::partition_point(keys.begin() + first, keys.begin() + node->count,
-                             [&](const NodeKey<Key>& key) { return is_early(key.get()); });
-    return static_cast<unsigned>(end - keys.begin()) - first;
-  };
-  std::size_t rank = 0;
+  TreePlace place;
+  if (node == nullptr) return place;
   while (!node->is_leaf) {
-    const auto* inner = as_inner<Key>(node);
-    const unsigned child = count_early(inner->keys, 1);
-    for (unsigned i = 0; i < child; i++) rank += inner->counts[i];
-    node = inner->children[child];
-  }
-  return rank + count_early(as_leaf<Key, Value>(node)->keys, 0);
-}
-
-template <typename Key, typename Value>
-std::size_t node_bytes(const Node* node) {
-  return node->is_leaf ? sizeof(Leaf<Key, Value>) : sizeof(Inner<Key>);
-}
-
-// Frees the node alone.
-template <typename Key, typename Value>
-void destroy_node(const void* object) {
-  const auto* node = static_cast<const Node*>(object);
-  if (node->is_leaf) {
-    delete as_leaf<Key, Value>(node);
-  } else {
-    delete as_inner<Key>(node);
-  }
-}
-
-// Frees the node with everything below it, keys and values too.
-template <typename Key, typename Value>
-void destroy_tree(const Node* node) {
-  if (node == nullptr) return;
-  for (unsigned i = 0; i < node->count; i++) {
-    if (node->is_leaf) {
-      as_leaf<Key, Value>(node)->keys[i].destroy();
-      Cell<Value>::destroy(as_leaf<Key, Value>(node)->cells[i]);
-    } else {
-      if (i > 0) as_inner<Key>(node)->keys[i].destroy();
-      destroy_tree<Key, Value>(as_inner<Key>(node)->children[i]);
+    const unsigned child = keys_below<true>(node, 1, probe) - 1;
+    place.children[place.depth++] = static_cast<std::uint8_t>(child);
+    node = static_cast<const Inner*>(node)->children[child];
+    // This fetches what the search may look at, all at once instead of step by step.
+    const auto* line = reinterpret_cast<const char*>(node);
+    for (const char* end = line + sizeof(Leaf) + (kFanout * probe.key_bytes()); line < end;) {
+      __builtin_prefetch(line);
+      __builtin_prefetch(line + kCacheLine);
+      __builtin_prefetch(line + (2 * kCacheLine));
+      line += 3 * kCacheLine;
     }
   }
-  destroy_node<Key, Value>(node);
+  const unsigned index = keys_below<false>(node, 0, probe);
+  place.leaf = node;
+  place.index = static_cast<std::uint8_t>(index);
+  place.is_found = index < node->count && probe.is_not_above(node->slot(index, probe.key_bytes()));
+  return place;
 }
 
-// Opens a gap at `index`, or closes it, in the first `count` elements.
-template <typename T>
-void open_gap(std::array<T, kFanout>& items, unsigned count, unsigned index) {
-  std::move_backward(items.begin() + index, items.begin() + count, items.begin() + count + 1);
-}
-template <typename T>
-void close_gap(std::array<T, kFanout>& items, unsigned count, unsigned index) {
-  std::move(items.begin() + index + 1, items.begin() + count, items.begin() + index);
-}
+// The number of values before the place.
+std::size_t rank_of(const Node* root, const TreePlace& place);
+
+// Goes through the leaves. It is valid until the tree changes.
+struct TreeCursor {
+  // At the value that has `rank` values before it.
+  static TreeCursor at_rank(const Node* root, std::size_t rank);
+  static TreeCursor at(const Node* root, const TreePlace& place);
+  void step() {
+    ++rank;
+    if (++index == leaf->count) *this = at_rank(root, rank);
+  }
+  // The same in a tree with values. It fetches some values before they are asked for.
+  void step_and_fetch() {
+    constexpr unsigned kAhead = 5;
+    if (index + kAhead < leaf->count) __builtin_prefetch(cell_at(leaf, index + kAhead));
+    step();
+  }
+
+  const Node* root = nullptr;
+  const Node* leaf = nullptr;  // null: at the end
+  unsigned index = 0;
+  std::size_t rank = 0;
+};
 
 }  // namespace varve::detail

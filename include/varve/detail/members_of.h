@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 
@@ -15,21 +16,31 @@ struct AnyBaseOf {
   requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>) operator T() const;
 };
 
-struct UnionMember {
+// Only the compiler's own name of a type shows that the type has no name.
+template <typename T>
+constexpr bool is_unnamed_struct() {
+  constexpr std::string_view kName = __PRETTY_FUNCTION__;
+  for (const std::string_view mark :
+       {"<unnamed struct>", "<unnamed class>", "(anonymous struct ", "(anonymous class "})
+    if (kName.find(mark) != std::string_view::npos) return true;
+  return false;
+}
+
+// A structured binding does not compile for a struct with an anonymous member.
+struct AnonymousMember {
   template <typename T>
-  requires std::is_union_v<T>
-  operator T() const;
+  requires(std::is_union_v<T> || is_unnamed_struct<T>()) operator T() const;
 };
 
-// 0: the members cannot be counted safely, or one is a union, which may have no name. A member may
-// take only braces, or only a value. Parentheses, unlike braces, do not reach into an array.
+// 0: the members cannot be counted safely, or one may have no name. A member may take only braces,
+// or only a value. Parentheses, unlike braces, do not reach into an array.
 template <typename T, typename... Before>
 constexpr std::size_t member_count() {
   constexpr bool kIsPlain = std::is_class_v<T> && std::is_aggregate_v<T> && !requires {
     T{AnyBaseOf<T>()};
   };
-  constexpr bool kHasUnion = requires {
-    T(Before()..., UnionMember());
+  constexpr bool kMayBeAnonymous = requires {
+    T(Before()..., AnonymousMember());
   };
   constexpr bool kTakesBraces = requires {
     T{Before()..., {}};
@@ -40,7 +51,7 @@ constexpr std::size_t member_count() {
   constexpr bool kTakesAll = requires {
     T(Before()...);
   };
-  if constexpr (!kIsPlain || kHasUnion || sizeof...(Before) > 6)
+  if constexpr (!kIsPlain || kMayBeAnonymous || sizeof...(Before) > 6)
     return 0;
   else if constexpr (kTakesBraces || kTakesValue)
     return member_count<T, Before..., AnyMember>();

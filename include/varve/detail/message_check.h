@@ -1,6 +1,7 @@
 // Checks messages against the schema of their type, for varve/capnp.h.
 #pragma once
 
+#include <capnp/message.h>
 #include <capnp/schema.h>
 
 #include <cstdint>
@@ -20,11 +21,22 @@ class MessageCheck {
   explicit MessageCheck(capnp::StructSchema type);
   Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
   bool fits_exactly(Bytes bytes) const;
-  void clear_residue(kj::Array<capnp::word>& message, bool has_new_root) const;
+  // Empty: the canonical message stays as it is.
+  kj::Array<capnp::word> without_residue(Bytes message, bool has_new_root) const;
+  capnp::StructSchema type() const { return type_; }
 
  private:
   const capnp::StructSchema type_;
   const std::shared_ptr<const MessageShape> shape_;
+};
+
+// A builder that needs no allocation for a small message.
+struct SmallMessage {
+  SmallMessage();
+  ~SmallMessage() noexcept(false);
+
+  capnp::word first_segment[64] = {};
+  capnp::MallocMessageBuilder builder;
 };
 
 // It is never destroyed, because Varve's threads may outlive main().

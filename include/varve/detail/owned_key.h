@@ -25,6 +25,9 @@ concept AnyText = std::is_same_v<T, std::string_view> || requires(const T& text)
   requires std::is_trivially_destructible_v<T> || !std::is_copy_constructible_v<T>;
 };
 
+template <typename T>
+concept CharPointer = std::is_same_v<T, const char*> || std::is_same_v<T, char*>;
+
 // A pointer, a span, a std::string_view, or a reader of Cap'n Proto.
 template <typename T>
 concept KnownView = std::is_pointer_v<T> || std::ranges::borrowed_range<T> ||

@@ -1,14 +1,17 @@
 // A key as a caller names it. Cap'n Proto's own conversion to a std::string ends at the first zero
 // byte, also within braces: erase({entry.getParent(), entry.getName()}). So each function that
-// takes a key with a text has an overload for a WholeKey, which the compiler prefers.
+// takes a key with a text has an overload for a WholeKey, which the compiler prefers. A plain
+// key points to the caller's texts, so it allocates nothing, and lasts only as long as the call.
 #pragma once
 
 #include <array>
 #include <concepts>
 #include <cstddef>
 #include <initializer_list>
+#include <new>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -16,6 +19,7 @@
 
 #include "varve/detail/members_of.h"
 #include "varve/detail/owned_key.h"
+#include "varve/detail/plain_key.h"
 
 namespace varve::detail {
 
@@ -37,32 +41,79 @@ template <typename Given>
 using AsOwned = std::conditional_t<std::is_same_v<OwnedKey<Given>, std::remove_cvref_t<Given>>,
                                    Given&&, OwnedKey<Given>>;
 
-// Takes one value that converts to the key. Braces forbid a narrowing conversion, and the
-// constructor of a pair does not, so a number in a key needs this too.
+template <typename Given, typename Key>
+concept NamesKey = ConvertsToAll<std::remove_cvref_t<Given>> || std::is_convertible_v<Given, Key> ||
+    std::is_convertible_v<AsOwned<Given>, Key>;
+
+// A constructor takes a scalar by value. A reference could not bind a bit-field, and would make a
+// lambda capture a constant.
+template <typename Given>
+concept ScalarArgument = std::is_scalar_v<std::decay_t<Given>>;
+
+// Takes one value that converts to the key.
 template <typename Key>
-struct ConvertedKey {
+class ConvertedKey {
+ public:
   static constexpr bool kHasText = true;
-  ConvertedKey() requires std::default_initializable<Key> : key() {}
+
+  ConvertedKey() requires std::default_initializable<Key> { keep(Key()); }
+  template <ScalarArgument Given>
+  requires std::is_convertible_v<Given, Key> ConvertedKey(Given given) {
+    if constexpr (std::is_same_v<Key, std::string> && CharPointer<Given>)
+      detail::add_plain(parts, std::string_view(given));
+    else
+      keep(given);
+  }
   template <typename Given>
-  requires std::is_convertible_v<AsOwned<Given>, Key> ConvertedKey(Given&& given)
-      : key(converted(std::forward<Given>(given))) {}
-  explicit ConvertedKey(std::in_place_t /*unused*/, Key made) : key(std::move(made)) {}
-  Key key;
+  requires(!ScalarArgument<Given> && std::is_convertible_v<AsOwned<Given>, Key>)
+      ConvertedKey(Given&& given) {
+    if constexpr (PlainKey<Key> && std::is_same_v<OwnedKey<Given>, Key>)
+      detail::add_plain(parts, given);
+    else if constexpr (std::is_reference_v<AsOwned<Given>>)
+      keep(std::forward<Given>(given));
+    else
+      keep(owned(given));
+  }
+  ConvertedKey(const ConvertedKey&) = delete;
+  ~ConvertedKey() {
+    if (is_kept_) kept_.~Key();
+  }
+
+  Key whole() const {
+    unsigned next = 0;
+    if constexpr (PlainKey<Key>)
+      return detail::plain_key_of<Key>(parts, next);
+    else
+      return kept_;
+  }
+
+  KeyParts parts;
+
+ protected:
+  // A derived class fills the key. No argument converts to a tag, not even a pair of braces.
+  struct Unfilled {
+    explicit Unfilled(int /*unused*/) {}
+  };
+  explicit ConvertedKey(Unfilled /*unused*/) {}
+  void keep(Key key) {
+    ::new (static_cast<void*>(__builtin_addressof(kept_))) Key(std::move(key));
+    is_kept_ = true;
+    detail::add_key(parts, kept_);
+  }
 
  private:
-  template <typename Given>
-  static Key converted(Given&& given) {
-    if constexpr (std::is_reference_v<AsOwned<Given>>)
-      return std::forward<Given>(given);
-    else
-      return owned(given);
-  }
+  union {
+    Key kept_;
+  };
+  bool is_kept_ = false;
 };
 
 template <>
 struct WholeKey<std::string> : ConvertedKey<std::string> {
   using ConvertedKey::ConvertedKey;
-  WholeKey(const char* text, std::size_t size) : ConvertedKey(std::string(text, size)) {}
+  WholeKey(const char* text, std::size_t size) : ConvertedKey(Unfilled(0)) {
+    parts.add_text(text, size);
+  }
 };
 template <HasText T>
 struct WholeKey<std::optional<T>> : ConvertedKey<std::optional<T>> {
@@ -71,30 +122,62 @@ struct WholeKey<std::optional<T>> : ConvertedKey<std::optional<T>> {
 template <HasText T>
 struct WholeKey<std::vector<T>> : ConvertedKey<std::vector<T>> {
   using ConvertedKey<std::vector<T>>::ConvertedKey;
-  WholeKey(std::initializer_list<WholeKey<T>> elements) {
-    for (const WholeKey<T>& one : elements) this->key.push_back(one.key);
+  WholeKey(std::initializer_list<WholeKey<T>> elements)
+      : ConvertedKey<std::vector<T>>(typename WholeKey::Unfilled(0)) {
+    std::vector<T> all;
+    for (const WholeKey<T>& one : elements) all.push_back(one.whole());
+    this->keep(std::move(all));
   }
 };
 
+// Braces forbid a narrowing conversion, and the constructor of a pair does not.
+template <typename Number>
+struct ConvertedNumber {
+  ConvertedNumber() = default;
+  template <ScalarArgument Given>
+  requires std::is_convertible_v<Given, Number> ConvertedNumber(Given given)
+      : value(static_cast<Number>(given)) {}
+  template <typename Given>
+  requires(!ScalarArgument<Given> && std::is_convertible_v<Given, Number>)
+      ConvertedNumber(Given&& given)
+      : value(std::forward<Given>(given)) {}
+  Number value{};
+};
+
+// The argument with a text is a temporary of the caller, so it outlives the whole key.
 template <typename Part>
 using PartOfWholeKey =
-    std::conditional_t<HasText<Part>, WholeKey<Part>,
-                       std::conditional_t<std::is_arithmetic_v<Part>, ConvertedKey<Part>, Part>>;
+    std::conditional_t<HasText<Part>, const WholeKey<Part>&,
+                       std::conditional_t<std::is_arithmetic_v<Part>, ConvertedNumber<Part>, Part>>;
 
 template <typename Key, typename... Parts>
 struct WholeParts : ConvertedKey<Key> {
   static constexpr bool kHasText = (HasText<Parts> || ...) && !(std::is_array_v<Parts> || ...);
   using ConvertedKey<Key>::ConvertedKey;
-  WholeParts(PartOfWholeKey<Parts>... parts) requires kHasText
-      : ConvertedKey<Key>(std::in_place, Key{taken<Parts>(std::move(parts))...}) {}
+  WholeParts(PartOfWholeKey<Parts>... given) requires kHasText
+      : ConvertedKey<Key>(typename WholeParts::Unfilled(0)) {
+    if constexpr (PlainKey<Key>)
+      (add<Parts>(given), ...);
+    else
+      this->keep(Key{taken<Parts>(given)...});
+  }
 
  private:
   template <typename Part>
-  static auto taken(PartOfWholeKey<Part> part) {
-    if constexpr (std::is_same_v<PartOfWholeKey<Part>, Part>)
-      return part;
+  void add(const PartOfWholeKey<Part>& part) {
+    if constexpr (HasText<Part>)
+      this->parts.append(part.parts);
     else
-      return std::move(part.key);
+      detail::add_plain(this->parts, taken<Part>(part));
+  }
+  template <typename Part>
+  static Part taken(const PartOfWholeKey<Part>& part) {
+    if constexpr (HasText<Part>)
+      return part.whole();
+    else if constexpr (std::is_arithmetic_v<Part>)
+      return part.value;
+    else
+      return part;
   }
 };
 
@@ -124,7 +207,8 @@ WholeParts<Key, Members...> whole_members(std::tuple<const Members&...>);
 template <typename Key>
 using WholeMembers = decltype(whole_members<Key>(members_of(std::declval<const Key&>())));
 template <typename Key>
-requires WholeMembers<Key>::kHasText struct WholeKey<Key> : WholeMembers<Key> {
+requires(!std::is_trivially_destructible_v<Key> && WholeMembers<Key>::kHasText) struct WholeKey<Key>
+    : WholeMembers<Key> {
   using Members = WholeMembers<Key>;
   using Members::Members;
 };

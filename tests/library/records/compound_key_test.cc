@@ -52,6 +52,15 @@ std::vector<std::int64_t> counts_in(const auto& records) {
   return counts;
 }
 
+auto owned_or_none(const auto& given) {
+  return detail::owned(given);
+}
+template <typename Given>
+std::optional<detail::OwnedKey<Given>> owned_or_none(const std::optional<Given>& given) {
+  if (!given) return std::nullopt;
+  return detail::owned(*given);
+}
+
 template <auto key_of, typename Key>
 void expect_order(const auto& index, const std::map<Key, std::string>& model) {
   using Own = typename std::decay_t<decltype(index)>::Key;
@@ -59,7 +68,7 @@ void expect_order(const auto& index, const std::map<Key, std::string>& model) {
   for (const auto& [key, bytes] : model) {
     MessageView message(std::as_bytes(std::span(bytes)));
     const PartedItem::Reader item = message.template root<PartedItem>();
-    if (const auto own = detail::key_in_index(std::invoke(key_of, item)))
+    if (const auto own = std::optional<Own>(owned_or_none(std::invoke(key_of, item))))
       order[{*own, key}] = item.getCount();
   }
   std::vector<std::int64_t> counts;

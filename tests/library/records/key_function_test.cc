@@ -77,7 +77,6 @@ class BufferedText : private ShortText, public kj::StringPtr {
   BufferedText(const BufferedText& other) : BufferedText(static_cast<const ShortText&>(other)) {}
   using kj::StringPtr::begin, kj::StringPtr::cStr, kj::StringPtr::size;
 };
-static_assert(!detail::TextView<BufferedText>);
 BufferedText buffered_text(Shelf::Reader shelf) {
   return BufferedText(short_text(shelf));
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "library/records/generations.h"
 
 namespace varve {
 namespace {

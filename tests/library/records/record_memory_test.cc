@@ -129,6 +129,45 @@ TEST_F(RecordMemory, each_way_to_a_reader_keeps_its_copy) {
   });
 }
 
+// The first changes keep the old copies, and the later changes rewrite the entries of the index.
+TEST_F(RecordMemory, the_old_copies_that_long_keys_point_into_have_a_bound) {
+  RecordMap<Item, &Item::Reader::getName> names(*this, "names");
+  const RecordIndex<decltype(names), &Item::Reader::getPrice> by_price(names);
+  constexpr int kRecords = 40'000;
+  const auto name = [](int number) { return std::string(300, 'n') + std::to_string(number); };
+  const auto each = [&](const auto& step) {
+    for (int number = 0; number < kRecords; ++number) run([&] { step(name(number)); });
+  };
+  each([&](const std::string& key) {
+    names.put({}, [&](Item::Builder item) { item.setName(key), item.setPrice("a long price"); });
+  });
+  const std::size_t before = held();
+  each([&](const std::string& key) {
+    names.change(key, [](Item::Builder item) { item.initLabels(0); });
+  });
+  EXPECT_LT(held(), (before * 11 / 10) + (3U << 20));
+  EXPECT_EQ(std::ranges::count_if(by_price.equal_to("a long price"), &Item::Reader::hasLabels),
+            kRecords);
+  each([&](const std::string& key) { names.erase(key); });
+  EXPECT_EQ(by_price.size(), 0U);
+  EXPECT_LE(held(), 3U << 20);
+}
+
+TEST_F(RecordMemory, a_reader_of_a_kept_copy_outlives_its_erased_key) {
+  RecordMap<Item, &Item::Reader::getName> names(*this, "names");
+  const RecordIndex<decltype(names), &Item::Reader::getCount> by_count(names);
+  const std::string key(40, 'n');
+  run([&] {
+    names.put({}, [&](Item::Builder item) { item.setName(key); });
+    const Item::Reader first = *names.find(key);
+    names.change(key, [](Item::Builder item) { item.setCount(1); });
+    names.erase(key);
+    for (int i = 0; i < 2000; ++i)
+      names.put({}, [&](Item::Builder item) { item.setName(std::to_string(i) + key.substr(4)); });
+    EXPECT_EQ(first.getName(), key.c_str());
+  });
+}
+
 TEST_F(RecordMemory, the_sizes_of_a_map_follow_each_change_and_a_load) {
   const auto sizes = [this] {
     const detail::MapUsage usage = RecordOverrides::usage(*this);

@@ -1,11 +1,10 @@
 // Text keys, wherever their bytes lie: each map must equal a std::map.
-#include "varve/detail/text_key.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
 #include <random>
 
+#include "library/records/key_slots.h"
 #include "tests/library/records/memory_image.h"
 #include "tests/library/records/warehouse.h"
 
@@ -82,11 +81,12 @@ TEST(TextKeys, are_computed) {
 }
 
 TEST(TextKeys, in_their_record_have_no_copy) {
-  PersistentMap<detail::TextKey, Bytes> map;
-  for (const std::string_view record : {"old key", "new key"}) {
-    map.put(record.substr(4), std::as_bytes(std::span(record)));
-    EXPECT_EQ(static_cast<const void*>(map.begin().key().text().data()), &map.begin().value()[4]);
-  }
+  const std::string name = "a name of the record";
+  const auto item = make_message<KeyedItem>([&](KeyedItem::Builder made) { made.setName(name); });
+  detail::KeyParts key = detail::parts_of_key(name);
+  detail::point_into(key, item.bytes(), item.bytes());
+  EXPECT_TRUE(key.parts[0].is_in_record);
+  EXPECT_EQ(key.parts[0].address, item.root<KeyedItem>().getName().cStr());
 }
 
 TEST(TextKeys, have_a_compressed_section) {

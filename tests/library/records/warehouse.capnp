@@ -34,6 +34,11 @@ struct Place {
   amount @2 :Int64;
 }
 
+struct Listing {
+  items @0 :List(Item);
+  names @1 :List(Text);
+}
+
 struct Change {
   union {
     putItem @0 :Item;

@@ -15,16 +15,12 @@
 #include <memory>
 #include <vector>
 
-namespace varve::detail {
+#include "varve/detail/map_node.h"
 
-// A view of generation g sees what was made in g and before.
-using Generation = std::uint64_t;
-inline constexpr Generation kFirstGeneration = 1;
+namespace varve::detail {
 
 class Generations {
  public:
-  using Destroy = void (*)(const void*);
-
   explicit Generations(Generation first = kFirstGeneration) : current_(first) {}
   Generations(const Generations&) = delete;
   ~Generations();  // frees all that it keeps: no view may be left

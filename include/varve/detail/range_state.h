@@ -1,0 +1,100 @@
+// What stands behind a RecordRange (varve/record_range.h), whatever its records and keys are.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "varve/detail/key_parts.h"
+#include "varve/detail/record_source.h"
+
+namespace varve::detail {
+
+struct KeyRead;
+
+// What a range keeps of a map of the program, because the range may outlive its readers.
+class OwnRange {
+ public:
+  explicit OwnRange(const RecordSource& its_source) : source(its_source) {}
+  virtual ~OwnRange();
+  // Negative for the keys before the range, and positive for the keys after it.
+  virtual int order(const std::byte* slot) const;
+
+  const RecordSource source;
+};
+
+class RangeState {
+ public:
+  RangeState();
+  explicit RangeState(const RecordSource& source);  // all keys
+  explicit RangeState(std::shared_ptr<const OwnRange> own);
+  RangeState(const RangeState& other);
+  RangeState& operator=(const RangeState& other);
+  ~RangeState();
+
+  // Only the keys that go on with these parts. The last part may be the beginning of a text.
+  void match(const KeyParts& parts, bool is_prefix);
+  void match_nothing() { matches_nothing_ = true; }
+
+  // The functions of RecordRange.
+  void after(const KeyParts& key);
+  void reverse();
+  void first(std::size_t count);
+  std::size_t size() const;
+  bool empty() const;
+  bool has_more() const;
+
+ private:
+  friend class RangeCursor;
+  struct Found {
+    std::size_t rank = 0;   // at which a loop begins
+    std::size_t count = 0;  // without the limit
+  };
+  // Whether has_more() or a loop came first, and what the last loop saw.
+  enum class Use : std::uint8_t { kNone, kAskedFirst, kLoopWithMore, kLoopOverAll };
+
+  Found find(std::size_t limit) const;
+  void note_read(KeyRead& read, std::size_t lowest, std::size_t count) const;
+  void check_paging() const;
+
+  const RecordSource* source_ = nullptr;  // that of a map, a view, or `own_`
+  std::shared_ptr<const OwnRange> own_;
+  PrefixOfRange prefix_;
+  BoundOfRange after_;
+  BoundOfRange before_;
+  std::size_t limit_ = SIZE_MAX;
+  bool goes_backwards_ = false;
+  bool matches_nothing_ = false;
+  bool turned_after_a_key_ = false;        // reversed() came after the last after()
+  std::shared_ptr<std::atomic<Use>> use_;  // of a page of a live map, and of its copies
+};
+
+// After a change of the map it goes on with the next key in its direction.
+class RangeCursor {
+ public:
+  RangeCursor();  // at the end
+  explicit RangeCursor(const RangeState& range);
+  // The range has at most its limit from this rank on.
+  RangeCursor(const RangeState& range, std::size_t rank);
+
+  bool at_end() const { return left_ == 0; }
+  // These two throw std::logic_error at the end. The second is for a range with an own().
+  const capnp::word* record() const;
+  const TreeCursor& place() const;
+  const OwnRange* own() const;
+  void step();
+  bool operator==(const RangeCursor& other) const;
+
+ private:
+  void start(const RangeState::Found& found);
+  void arrive();
+
+  RangeState rest_;
+  TreeCursor at_;
+  std::size_t left_ = 0;
+  std::uint64_t changes_seen_ = 0;
+  const capnp::word* record_ = nullptr;
+};
+
+}  // namespace varve::detail

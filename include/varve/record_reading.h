@@ -1,0 +1,169 @@
+// What can be read of a map of records: of a RecordMap (varve/record_map.h), or of its view.
+#pragma once
+
+#include <capnp/message.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <type_traits>
+
+#include "varve/detail/key_function.h"
+#include "varve/detail/key_prefix.h"
+#include "varve/detail/owned_key.h"
+#include "varve/detail/record_source.h"
+#include "varve/detail/whole_key.h"
+#include "varve/persistent_map.h"
+#include "varve/record_range.h"
+
+namespace varve {
+
+// A Reader is valid until apply() returns, or as long as the frozen state is there. A Reader shows
+// the record as it was found, also after a change of the map. A loop may change the map: the loop
+// goes on with the next higher key. A map is a std::ranges::forward_range.
+//
+// key_of gives a record's key: a member function of its Reader, or a function of your own that
+// takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
+// tuple, with all its bytes: a zero byte does not end it. All NaN are one key, above all numbers.
+// A struct with a float needs an operator<=>, because < alone hides its NaN.
+//
+// A key of up to eight numbers, enums of the schema and texts, in pairs and tuples, points to the
+// texts of its record. Any other key, such as a struct, is a copy, and each index has another copy.
+template <typename Record, auto key_of>
+class Records {
+ public:
+  using Reader = typename Record::Reader;
+  using KeyGiven = std::decay_t<std::invoke_result_t<decltype(key_of), Reader>>;
+  using Key = detail::OwnedKey<KeyGiven>;
+  static_assert(detail::kIsOwningKey<Key>,
+                "the key points into its record, which it outlives: give it a std::string for each "
+                "text, and no pointer, span or Reader");
+
+  class Iterator {
+   public:
+    using value_type = Reader;                           // NOLINT(*-identifier-naming)
+    using difference_type = std::ptrdiff_t;              // NOLINT(*-identifier-naming)
+    using iterator_concept = std::forward_iterator_tag;  // NOLINT(*-identifier-naming)
+
+    Iterator() = default;  // at the end
+    // `changes`: counts the changes of `map`; null: the map never changes.
+    explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
+                      const MapView<Key, Bytes>* map = nullptr,
+                      const std::uint64_t* changes = nullptr)
+        : at_(source_of_own(map, changes), cursor_of_map(at)) {}
+    Reader operator*() const { return detail::read_record<Reader>(at_.checked_record()); }
+    Iterator& operator++() { return at_.step(), *this; }
+    Iterator operator++(int) {
+      Iterator before = *this;
+      return at_.step(), before;
+    }
+    bool operator==(std::default_sentinel_t) const { return at_.record() == nullptr; }
+    bool operator==(const Iterator& other) const { return at_ == other.at_; }
+
+   private:
+    friend class Records;
+    Iterator(const detail::RecordSource& source, const detail::KeyParts* from)
+        : at_(source, from) {}
+
+    detail::MapCursor at_;
+  };
+  struct Range {
+    Iterator first;
+    Iterator begin() const { return first; }
+    std::default_sentinel_t end() const { return {}; }
+  };
+
+  std::size_t size() const { return record_source_.size(); }
+  bool empty() const { return record_source_.size() == 0; }
+  template <typename = void>
+  bool contains(const Key& key) const {
+    return record_source_.contains(detail::parts_of_key(key));
+  }
+  template <typename = void>
+  std::optional<Reader> find(const Key& key) const {
+    return find_by_parts(detail::parts_of_key(key));
+  }
+
+  // In the order of the keys.
+  Iterator begin() const { return {record_source_, nullptr}; }
+  std::default_sentinel_t end() const { return {}; }
+  // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
+  // not smaller.
+  template <typename = void>
+  Range from(const Key& key) const {
+    return from_parts(detail::parts_of_key(key));
+  }
+
+  // Ranges with an end, and their pages: see varve/record_range.h.
+  using Ranged = RecordRange<Reader, Key, Bytes>;
+  Ranged all() const { return Ranged(record_source_); }
+  // The records whose keys, which are pairs or tuples, begin with these parts:
+  // attempts.equal_to(job). A number that its part cannot hold matches no record.
+  Ranged equal_to(const auto&... parts) const {
+    Ranged range(record_source_);
+    detail::narrow_to<Key, false>(range.state_, parts...);
+    return range;
+  }
+  // The same, but the last part is the beginning of a text: files.starting_with("/home/").
+  Ranged starting_with(const auto&... parts) const {
+    Ranged range(record_source_);
+    detail::narrow_to<Key, true>(range.state_, parts...);
+    return range;
+  }
+
+  // The same for keys with the texts of a record or a transaction. The three functions above are
+  // templates only so that the compiler prefers these overloads.
+  bool contains(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+    return record_source_.contains(key.parts);
+  }
+  std::optional<Reader> find(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+    return find_by_parts(key.parts);
+  }
+  Range from(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+    return from_parts(key.parts);
+  }
+  bool contains(const detail::ConvertsToAll auto& key) const { return contains<void>(key); }
+  auto find(const detail::ConvertsToAll auto& key) const { return find<void>(key); }
+  Range from(const detail::ConvertsToAll auto& key) const { return from<void>(key); }
+
+ protected:
+  explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
+      : record_source_(source_of_own(&map, changes)) {}
+  explicit Records(const detail::RecordSource& source) : record_source_(source) {}
+  Records(const Records&) = delete;
+
+  static Key key(Reader record) { return detail::owned(std::invoke(key_of, record)); }
+  // Precondition: a record that is in a map was checked, or made here.
+  static Reader read(Bytes record) {
+    return detail::read_record<Reader>(reinterpret_cast<const capnp::word*>(record.data()));
+  }
+
+ private:
+  template <typename, auto>
+  friend class IndexedRecords;
+  template <typename, auto>
+  friend class RecordMap;
+
+  static detail::KeyOfRecord key_function() {
+    return detail::key_of_record<Reader, key_of, detail::give_key<KeyGiven>>;
+  }
+  static detail::RecordSource source_of_own(const MapView<Key, Bytes>* map,
+                                            const std::uint64_t* changes) {
+    return {.root = map == nullptr ? nullptr : &root_of_map(*map),
+            .own = detail::kOwnKeys<Key, detail::parts_of_key<Key>>,
+            .changes = changes,
+            .key_of = key_function()};
+  }
+  std::optional<Reader> find_by_parts(const detail::KeyParts& key) const {
+    const capnp::word* const record = record_source_.find(key);
+    if (record == nullptr) return std::nullopt;
+    return std::optional<Reader>(std::in_place, detail::read_record<Reader>(record));
+  }
+  Range from_parts(const detail::KeyParts& key) const { return {Iterator(record_source_, &key)}; }
+
+  detail::RecordSource record_source_;
+};
+
+}  // namespace varve

@@ -1,0 +1,43 @@
+#include "varve/detail/map_of_records.h"
+
+#include "library/records/record_table.h"
+
+namespace varve::detail {
+
+MapOfRecords::MapOfRecords(RecordMaps& state, const std::string& name, const MessageCheck& records,
+                           const KeyFunction& key, bool is_value)
+    : table_(new RecordTable(state, name, records, key, is_value)) {}
+
+MapOfRecords::~MapOfRecords() {
+  delete table_;
+}
+
+void MapOfRecords::put(capnp::AnyStruct::Reader record, const RecordChange* change) {
+  table_->put(record, change);
+}
+
+bool MapOfRecords::change(const KeyParts& key, const RecordChange& change) {
+  return table_->change(key, change);
+}
+
+bool MapOfRecords::erase(const KeyParts& key) {
+  return table_->erase(key);
+}
+
+void MapOfRecords::clear() {
+  table_->clear();
+}
+
+const RecordSource& MapOfRecords::source() const {
+  return table_->source();
+}
+
+const RecordSource& MapOfRecords::add_index(const KeyFunction& key) {
+  return table_->add_index(key);
+}
+
+const FrozenReader& MapOfRecords::in(const StateView& view, std::size_t index) const {
+  return table_->in(view, index);
+}
+
+}  // namespace varve::detail

@@ -1,0 +1,113 @@
+#include "varve/detail/record_source.h"
+
+#include <stdexcept>
+
+#include "library/records/key_copier.h"
+#include "library/records/key_reads.h"
+#include "library/records/key_search.h"
+#include "library/records/record_cells.h"
+#include "library/records/source_search.h"
+
+namespace varve::detail {
+namespace {
+
+// A live map keeps an old record until apply() returns only if the program has got its Reader.
+const capnp::word* lend_record(const RecordSource& source, Bytes record) {
+  if (source.watched.is_live) Cell<Bytes>::lend(record);
+  return words_of(record);
+}
+
+// Null: the map has no such key.
+const Cell<Bytes>* read_cell(const RecordSource& source, KeySpan key) {
+  if (KeyRead* read = begin_read(source.watched)) read->high = read->low = shared_key(key);
+  if (source.layout != nullptr) {
+    const TreePlace place = find_key(*source.root, *source.layout, key);
+    return place.is_found ? record_cell(place.leaf, place.index) : nullptr;
+  }
+  const TreeCursor at = TreeCursor::at_rank(*source.root, keys_before(source, key, false));
+  const bool is_found = at.leaf != nullptr && compare_keys(key_in(source, at), key) == 0;
+  return is_found ? record_cell(at.leaf, at.index) : nullptr;
+}
+
+}  // namespace
+
+std::size_t keys_before(const RecordSource& source, KeySpan wanted, bool or_equal) {
+  if (source.layout != nullptr) return keys_before(*source.root, *source.layout, wanted, or_equal);
+  return keys_that_pass(*source.root, source.own.key_bytes, [&](const std::byte* slot) {
+    return compare_keys(source.own.parts_in(slot), wanted) < static_cast<int>(or_equal);
+  });
+}
+
+KeyParts key_in(const RecordSource& source, const TreeCursor& at) {
+  if (source.layout != nullptr) return key_in(*source.layout, at.leaf, at.index);
+  return source.own.parts_in(at.leaf->slot(at.index, source.own.key_bytes));
+}
+
+const capnp::word* record_in(const RecordSource& source, const TreeCursor& at) {
+  if (source.records == nullptr) return lend_record(source, record_at(at.leaf, at.index));
+  const KeyParts entry = key_in(source, at);
+  const Cell<Bytes>* const cell = read_cell(
+      *source.records, {&entry.parts[source.index_parts], entry.count - source.index_parts});
+  if (cell == nullptr) throw std::logic_error("an index names a record that its map lacks");
+  return lend_record(*source.records, cell->value());
+}
+
+std::size_t RecordSource::size() const {
+  begin_read(watched);
+  return values_below(*root);
+}
+
+bool RecordSource::contains(const KeyParts& key) const {
+  return read_cell(*this, key) != nullptr;
+}
+
+const capnp::word* RecordSource::find(const KeyParts& key) const {
+  const Cell<Bytes>* const cell = read_cell(*this, key);
+  return cell == nullptr ? nullptr : lend_record(*this, cell->value());
+}
+
+MapCursor::MapCursor(const RecordSource& source, const KeyParts* from) : source_(source) {
+  KeyRead* const read = begin_read(source.watched);
+  if (read != nullptr && from != nullptr) read->low = shared_key(*from);
+  const Node* const root = *source.root;
+  if (from != nullptr && source.layout != nullptr)
+    at_ = TreeCursor::at(root, find_key(root, *source.layout, *from));
+  else
+    at_ = TreeCursor::at_rank(root, from == nullptr ? 0 : keys_before(source, *from, false));
+  arrive();
+}
+
+MapCursor::MapCursor(const RecordSource& source, const TreeCursor& at) : source_(source), at_(at) {
+  arrive();
+}
+
+const capnp::word* MapCursor::checked_record() const {
+  if (record_ == nullptr) throw std::logic_error("the iterator is at the end of its map");
+  return record_;
+}
+
+void MapCursor::step() {
+  if (record_ == nullptr) return;
+  if (source_.changes == nullptr || *source_.changes == changes_seen_) {
+    at_.step_and_fetch();
+  } else {
+    KeyTaker behind([this](const KeyParts& last) {
+      at_ = TreeCursor::at_rank(*source_.root, keys_before(source_, last, true));
+    });
+    source_.key_of(capnp::readMessageUnchecked<capnp::AnyStruct>(record_), behind);
+  }
+  arrive();
+}
+
+void MapCursor::arrive() {
+  record_ = at_.leaf == nullptr ? nullptr : lend_record(source_, record_at(at_.leaf, at_.index));
+  if (source_.changes != nullptr) changes_seen_ = *source_.changes;
+}
+
+bool MapCursor::operator==(const MapCursor& other) const {
+  return record_ == other.record_;
+}
+
+FrozenReader::~FrozenReader() = default;
+
+}  // namespace varve::detail

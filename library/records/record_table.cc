@@ -1,0 +1,253 @@
+// The changes of a RecordTable. record_table_section.cc has what its state asks of it.
+#include "library/records/record_table.h"
+
+#include <kj/common.h>
+
+#include <algorithm>
+#include <cstring>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "library/records/canonical_copy.h"
+#include "library/records/key_copier.h"
+#include "library/records/key_search.h"
+#include "library/records/message_shape.h"
+#include "library/records/record_cells.h"
+#include "library/records/record_draft.h"
+
+namespace varve::detail {
+namespace {
+
+std::size_t words_of_root(capnp::StructSchema type) {
+  const auto sizes = type.getProto().getStruct();
+  return sizes.getDataWordCount() + sizes.getPointerCount();
+}
+
+}  // namespace
+
+RecordTable::RecordTable(RecordMaps& state, std::string name, const MessageCheck& records,
+                         const KeyFunction& key, bool is_value)
+    : RecordSection(state, std::move(name), records.type()),
+      check_(records),
+      root_words_(words_of_root(records.type())),
+      key_(key),
+      is_value_(is_value),
+      layout_(key.sample, Cell<Bytes>::destroy),
+      tree_(layout_),
+      source_{.root = &tree_.root(),
+              .layout = &layout_,
+              .changes = &changes_,
+              .watched = {this, 0, true},
+              .key_of = key.key_of,
+              .wrong_page = wrong_page_of_state().get()},
+      loader_(layout_) {}
+
+const RecordSource& RecordTable::add_index(const KeyFunction& key) {
+  auto index = std::make_unique<TableIndex>(key, source_, key_.sample, indexes_.size() + 1);
+  index->rebuild();
+  return indexes_.emplace_back(std::move(index))->source();
+}
+
+TreePlace RecordTable::find(KeySpan key) const {
+  return find_key(tree_.root(), layout_, key);
+}
+
+void RecordTable::put(capnp::AnyStruct::Reader record, const RecordChange* change) {
+  begin_change();
+  RecordDraft draft(record, root_words_);
+  put_draft(draft, change, nullptr);
+}
+
+bool RecordTable::change(KeySpan key, const RecordChange& change) {
+  begin_change();
+  const TreePlace place = find(key);
+  if (!place.is_found && !is_value_) return false;
+  const Replaced replaced{KeyCopy(key), place};  // the function may assign to the key
+  RecordDraft draft(place.is_found ? record_at(place.leaf, place.index) : Bytes(), root_words_);
+  put_draft(draft, &change, &replaced);
+  return true;
+}
+
+void RecordTable::put_draft(capnp::MessageBuilder& draft, const RecordChange* change,
+                            const Replaced* replaced) {
+  if (open_drafts_ == 0) put_meanwhile_.clear();
+  const std::size_t first_nested = put_meanwhile_.size();
+  const std::uint64_t changes_before = changes_;
+  if (change != nullptr) {
+    ++open_drafts_;
+    KJ_DEFER(--open_drafts_);
+    change->call(*change, draft);
+  }
+  put_changed(draft, replaced,
+              changes_ == changes_before ? std::nullopt : std::optional(first_nested));
+}
+
+// Its buffers stay out of the frame below the program's function, which may recurse.
+[[gnu::noinline]] void RecordTable::put_changed(capnp::MessageBuilder& draft,
+                                                const Replaced* replaced,
+                                                std::optional<std::size_t> nested) {
+  const CanonicalCopy canonical(draft);
+  const kj::Array<capnp::word> cleared = check_.without_residue(canonical.bytes(), false);
+  const Bytes record = cleared.size() > 0 ? bytes_of_words(cleared) : canonical.bytes();
+  KeyCopy key;
+  const ReadRecord read(record);
+  copy_key_of(read, key_.key_of, key);
+
+  const bool stays = replaced != nullptr && compare_keys(replaced->key.parts(), key.parts()) == 0;
+  const bool moves = replaced != nullptr && !stays;
+  const TreePlace place = stays && !nested ? replaced->place : find(key.parts());
+  if (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
+                 (moves && was_put_since(*nested, find(replaced->key.parts())))))
+    suspect_slip_of_map(MapSlip::kNestedChange);
+  store(place, key.parts(), record, read);
+  if (moves) erase(replaced->key.parts());  // last, because store() may throw
+}
+
+bool RecordTable::was_put_since(std::size_t first, const TreePlace& place) const {
+  return place.is_found && std::ranges::count(std::span(put_meanwhile_).subspan(first),
+                                              cell_at(place.leaf, place.index)) > 0;
+}
+
+// A key or an entry may point to each text of the old record, so these texts must stay.
+bool RecordTable::may_overwrite(const Cell<Bytes>& old, Bytes record) const {
+  if (old.value().size() != record.size() || !tree_.may_overwrite(as_old(&old))) return false;
+  if (!layout_.owns_memory) return true;
+  const Bytes texts = behind_root(record);
+  const Bytes old_texts = behind_root(old.value());
+  return texts.size() == old_texts.size() &&
+         std::memcmp(texts.data(), old_texts.data(), texts.size()) == 0;
+}
+
+// The entries of indexes point into the old copy, and rewriting each entry takes a search. So a
+// small old copy stays instead, within a bound on the memory of all such copies.
+bool RecordTable::may_keep(const Cell<Bytes>& old) const {
+  constexpr std::size_t kRecordBytesMax = 1024;
+  return old.memory_bytes() <= kRecordBytesMax &&
+         kept_bytes_ + old.memory_bytes() <= (1U << 20U) + (record_bytes_ / 16);
+}
+
+void RecordTable::store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read) {
+  if (!indexes_.empty()) {
+    std::optional<ReadRecord> old;
+    if (place.is_found) old.emplace(record_at(place.leaf, place.index));
+    for (const auto& index : indexes_) index->prepare(old ? &*old : nullptr, &read);
+  }
+  ++changes_;
+  if (place.is_found) return replace(place, key, record);
+  const auto* const cell = Cell<Bytes>::make(record, tree_.begin_change());
+  KeyParts id;
+  id.append(key);
+  point_into(id, record, cell->value());
+  announce(id, record, *cell, cell->value(), false);
+  tree_.insert(place, id, cell);
+}
+
+void RecordTable::replace(const TreePlace& place, KeySpan key, Bytes record) {
+  using RecordCell = Cell<Bytes>;
+  auto* const old = const_cast<RecordCell*>(record_cell(place.leaf, place.index));
+  const std::byte* const slot = place.leaf->slot(place.index, layout_.key_bytes);
+  const KeyParts old_id = key_in(layout_, slot);
+  const RecordCell* const kept = kept_record(layout_, slot);
+  const Bytes old_home = (kept != nullptr ? kept : old)->value();
+  const Generation born = tree_.begin_change();
+  if (may_overwrite(*old, record)) {
+    announce(old_id, record, *old, old_home, false);
+    count_out(old->value());
+    old->overwrite(record);
+    return;
+  }
+  const RecordCell* const cell = RecordCell::make(record, born);
+  count_out(old->value());
+  const bool has_entries_within = !indexes_.empty() && TableIndex::point_into_record(old_id);
+  if (kept == nullptr && has_entries_within && may_keep(*old)) {
+    if (const auto owner = keeping_record(layout_, slot, *old)) {
+      announce(old_id, record, *cell, old_home, false);
+      kept_bytes_ += old->memory_bytes();
+      return tree_.replace_and_keep(place, *owner, cell);
+    }
+  }
+  if (kept != nullptr || !std::ranges::any_of(KeySpan(old_id), &KeyPart::is_in_record)) {
+    announce(old_id, record, *cell, old_home, false);
+    tree_.replace(place, {}, cell);
+  } else {
+    KeyParts id;
+    id.append(key);
+    point_into(id, record, cell->value());
+    announce(id, record, *cell, cell->value(),
+             has_entries_within || TableIndex::point_into_record(id));
+    tree_.replace(place, id, cell);
+  }
+  tree_.retire(as_old(old));
+}
+
+// Tells all that follow the map of a record that `cell` has or will get. The other arguments are
+// those of TableIndex::update().
+void RecordTable::announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, Bytes home,
+                           bool follows) {
+  for (const auto& index : indexes_) index->update(id, home, follows);
+  if (follower_ != nullptr) follower_->on_change(id, record);
+  if (open_drafts_ > 0) put_meanwhile_.push_back(&cell);
+  count_in(record);
+}
+
+bool RecordTable::erase(KeySpan key) {
+  begin_change();
+  const TreePlace place = find(key);
+  if (!place.is_found) return false;
+  if (!indexes_.empty()) {
+    const ReadRecord old(record_at(place.leaf, place.index));
+    for (const auto& index : indexes_) index->prepare(&old, nullptr);
+    for (const auto& index : indexes_) index->update(key, {}, false);
+  }
+  if (follower_ != nullptr) follower_->on_change(key, {});
+  remove(place);
+  return true;
+}
+
+void RecordTable::remove(const TreePlace& place) {
+  const Cell<Bytes>* const old = record_cell(place.leaf, place.index);
+  tree_.begin_change();
+  ++changes_;
+  count_out(old->value());
+  if (const auto* kept = kept_record(layout_, place.leaf->slot(place.index, layout_.key_bytes)))
+    kept_bytes_ -= kept->memory_bytes();
+  tree_.erase(place);
+  tree_.retire(as_old(old));
+}
+
+void RecordTable::clear() {
+  begin_change();
+  loader_ = RunLoader(layout_);
+  loaded_checksum_ = loaded_bytes_ = 0;
+  if (tree_.root() == nullptr) return;
+  ++changes_;
+  for (const auto& index : indexes_) index->tree().clear();
+  // A transaction that clears again would keep each of its trees.
+  while (!old_trees_.empty() && tree_.root() != nullptr)
+    remove(find(key_in(layout_, TreeCursor::at_rank(tree_.root(), 0).leaf, 0)));
+  if (tree_.root() != nullptr) {
+    keep_tree();
+    tree_.clear();
+  }
+  checksum_ = record_bytes_ = kept_bytes_ = 0;
+  if (follower_ != nullptr) follower_->on_new_content();
+}
+
+void RecordTable::count_in(Bytes record) {
+  checksum_ += record_checksum(record);
+  record_bytes_ += record.size();
+}
+
+void RecordTable::count_out(Bytes record) {
+  checksum_ -= record_checksum(record);
+  record_bytes_ -= record.size();
+}
+
+// Comes before the tree is replaced. Readers and views may still point into it.
+void RecordTable::keep_tree() {
+  old_trees_.push_back(tree_.freeze());
+  cleared_bytes_ += record_bytes_;
+}
+
+}  // namespace varve::detail

@@ -1,0 +1,116 @@
+// The records of one RecordMap, and its indexes. A change searches the tree once.
+//
+// Owns:      the records, each in canonical form. The texts of a key point into its record.
+// Threads:   the state machine's; the chunks of a load come on several.
+// Invariant: a change calls each function of the program before it changes a tree.
+#pragma once
+
+#include <capnp/any.h>
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "library/records/table_index.h"
+#include "varve/detail/cell.h"
+#include "varve/detail/map_of_records.h"
+#include "varve/detail/map_tree.h"
+#include "varve/detail/run_loader.h"
+#include "varve/record_section.h"
+
+namespace varve::detail {
+
+class RecordTable final : private RecordSection {
+ public:
+  // Hears each change.
+  class Follower {
+   public:
+    // An empty record: the key is erased.
+    virtual void on_change(KeySpan key, Bytes record) = 0;
+    // After clear() and after a load.
+    virtual void on_new_content() = 0;
+
+   protected:
+    ~Follower() = default;
+  };
+
+  // The arguments and functions of MapOfRecords.
+  RecordTable(RecordMaps& state, std::string name, const MessageCheck& records,
+              const KeyFunction& key, bool is_value);
+  void put(capnp::AnyStruct::Reader record, const RecordChange* change);
+  bool change(KeySpan key, const RecordChange& change);
+  bool erase(KeySpan key);
+  void clear() override;
+  const RecordSource& source() const { return source_; }
+  const RecordSource& add_index(const KeyFunction& key);
+  const FrozenReader& in(const StateView& view, std::size_t index) const;
+
+  void set_follower(Follower& follower) { follower_ = &follower; }
+  // Checks a record of an image, and gives its key to the sink.
+  static Result<void> key_of_stored(KeyOfRecord key_of, Bytes record, KeySink& sink);
+
+ private:
+  // The record that a change() began with.
+  struct Replaced {
+    KeyCopy key;
+    TreePlace place;
+  };
+
+  TreePlace find(KeySpan key) const;
+  void put_draft(capnp::MessageBuilder& draft, const RecordChange* change,
+                 const Replaced* replaced);
+  // `nested`: the first of put_meanwhile_ that the function has written; nullopt: it changed
+  // nothing.
+  void put_changed(capnp::MessageBuilder& draft, const Replaced* replaced,
+                   std::optional<std::size_t> nested);
+  bool was_put_since(std::size_t first, const TreePlace& place) const;
+  void store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read);
+  void replace(const TreePlace& place, KeySpan key, Bytes record);
+  bool may_keep(const Cell<Bytes>& old) const;
+  void announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, Bytes home, bool follows);
+  bool may_overwrite(const Cell<Bytes>& old, Bytes record) const;
+  void remove(const TreePlace& place);
+  void count_in(Bytes record);
+  void count_out(Bytes record);
+  void keep_tree();
+  RunLoader::KeyOf key_of_stored() const;
+
+  std::unique_ptr<const FrozenSection> freeze() override;
+  void load(ImageSource& source, const ImageSource::Section& section) override;
+  Result<void> order_loaded_records() override { return loader_.put_in_order(); }
+  Result<void> finish_load() override;
+  void clear_residue() override;
+  void reclaim(std::size_t objects_max) override;
+  std::uint64_t checksum() const override { return begin_use(), checksum_; }
+  std::optional<RecordLookup> lookup(std::string_view text) const override;
+  ChunkConsumer read_back_check() const override;
+  bool has_float_keys() const override;
+  MapUsage usage_of_section() const override;
+
+  const MessageCheck& check_;
+  const std::size_t root_words_;
+  const KeyFunction key_;  // the addresses in its sample are not valid
+  const bool is_value_;
+  const TreeLayout layout_;
+  LiveTree tree_;
+  std::uint64_t changes_ = 0;
+  const RecordSource source_;
+  std::vector<std::unique_ptr<TableIndex>> indexes_;
+  Follower* follower_ = nullptr;
+  std::uint64_t checksum_ = 0;
+  std::uint64_t record_bytes_ = 0;
+  std::uint64_t kept_bytes_ = 0;            // of the earlier copies that keys point into
+  std::size_t open_drafts_ = 0;             // the functions of put() and change() that run now
+  std::vector<const void*> put_meanwhile_;  // the cells that those functions have written
+  std::uint64_t cleared_bytes_ = 0;         // since the last freeze
+  std::vector<FrozenTree> old_trees_;       // until apply() returns
+  RunLoader loader_;
+  // Of the records in loader_.
+  std::atomic<std::uint64_t> loaded_checksum_ = 0;
+  std::atomic<std::uint64_t> loaded_bytes_ = 0;
+};
+
+}  // namespace varve::detail
