@@ -1,5 +1,6 @@
 // Requests that reach the leader and are not logged, and who may submit what:
-// docs/programming/resource-manager.md. Both are members of the state machine, at most one of each.
+// docs/programming/resource-manager.md. A state machine has at most one Calls and one SubmitterRule
+// as members.
 //
 //   varve::Calls<Heartbeat, Orders> calls{*this, [this](varve::Call& call, Heartbeat::Reader) {
 //     return varve::Reply{leases.renew(call, call.caller()) ? kFine : kUnknownWorker};
@@ -25,22 +26,24 @@
 
 namespace varve {
 
-// One call at the leader. It is valid until the program's function returns.
+// One call at the leader. A Call is valid until the program's function returns.
 class Call {
  public:
   Call(const std::string& caller, const View& view, detail::CallTerm& term)
       : caller_(caller), view_(view), term_(term) {}
 
-  // The name in the caller's certificate; empty without TLS. Of several names it is the first entry
-  // of `writers` that the certificate has, or else the certificate's first name below a domain of
-  // `writers`. A SubmitterRule and caller_of_query() get the same name.
+  // The name in the caller's certificate; empty without TLS. Of several names, the caller gets the
+  // first entry of `writers` that the certificate has, or else the certificate's first name below a
+  // domain of `writers`. A SubmitterRule and caller_of_query() get the same name.
   const std::string& caller() const { return caller_; }
-  // It shows all that was acknowledged before the call was sent: jobs.in(call.view()).
+  // The view shows each transaction that was acknowledged before the call was sent:
+  // jobs.in(call.view()).
   const StateView& view() const { return *view_.state(); }
   const Reign& reign() const { return term_.reign; }
 
-  // One T for all calls of this term; the next term gets a new one. Calls run at the same time, so
-  // give it a lock. It is destroyed on the thread of standby(), when its last call has ended.
+  // One T for all calls of this term; the next term gets a new T. Calls run at the same time, so
+  // give T a lock. The T is destroyed on the thread of standby(), when the term's last call has
+  // ended.
   template <typename T>
   T& term_data() const {
     const std::scoped_lock lock(term_.mutex);
@@ -63,8 +66,9 @@ class Call {
 // Answers Client::call_leader(), `varve call` and POST /v1/call. A caller needs the right of a
 // writer. Message, and Answer in Reply::data: Cap'n Proto structs, or void for plain bytes.
 //
-// Threads: the function runs on worker threads, several at once. It reads the state only through
-//          the view, and a change fails. It may submit through the Reign, and wait for that.
+// Threads: the function runs on worker threads, several at once. The function reads the state only
+//          through the view, and a change fails. The function may submit through the Reign, and
+//          wait for the result.
 // Errors:  an error or an exception fails this call alone. A call may run twice after a failover.
 template <typename Message = void, typename Answer = void>
 class Calls final : private detail::CallHook {
@@ -96,8 +100,9 @@ class Calls final : private detail::CallHook {
 };
 
 // Refuses a client's transaction by the name in its certificate, before the log. The name is empty
-// without TLS. The replica that has seen the certificate asks it after validate(), and it has the
-// threads and the duties of that function. What the replicas submit themselves always passes.
+// without TLS. The replica that has seen the certificate asks the rule after validate(), and the
+// rule has the threads and the duties of validate(). A transaction that a replica submits itself
+// always passes.
 template <typename Transaction = void>
 class SubmitterRule final : private detail::SubmitterHook {
  public:

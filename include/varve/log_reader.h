@@ -5,7 +5,10 @@
 //   options.journal = "quorum://h1:8485,h2:8485,h3:8485/rm1";
 //   options.token = my_stored_token();  // empty at the first time
 //   auto reader = varve::LogReader::open(options);
-//   while (auto entries = (*reader)->next()) {
+//   while (true) {
+//     const auto entries = (*reader)->next();
+//     if (!entries && entries.error().code() == varve::ErrorCode::kIo) continue;  // ask again
+//     if (!entries) return complain(entries.error().text());
 //     for (const varve::LogEntry& entry : *entries) use(entry);
 //     my_store((*reader)->token());
 //   }

@@ -19,14 +19,14 @@
 
 namespace varve {
 
-// Asks for a view that has this transaction, as a client does that wants to see its own changes.
+// Asks for a view that has this transaction. A client sees its own changes in this way.
 struct AtLeast {
   TxId txid;
   std::chrono::milliseconds within{1000};  // 0 .. 1 h
 };
 
-// Asks for a view that shows every transaction that was acknowledged before the call, to whomever.
-// It costs a question to the journal.
+// Asks for a view that shows every transaction that was acknowledged to any client before the call.
+// Such a view costs a question to the journal.
 struct Latest {
   std::chrono::milliseconds within{1000};  // 0 .. 1 h
 };
@@ -42,15 +42,15 @@ struct Answer {
   Reply reply;
 };
 
-// For query() and for the function of a call: the name in the caller's certificate. It is empty
-// without TLS, and for the replica's own process. Watches share an answer among callers only if its
-// query has not asked for the name. Throws std::logic_error on any other thread.
+// For query() and for the function of a call: the name in the caller's certificate. The name is
+// empty without TLS, and for the replica's own process. Watches share an answer among callers only
+// if the query has not asked for the name. Throws std::logic_error on any other thread.
 const std::string& caller_of_query();
 
-// It must neither block nor throw.
+// The function must neither block nor throw.
 using QueryCompletion = std::function<void(Result<Answer>)>;
 
-// An answer that a watcher has already. The default stands for none.
+// An answer that a watcher has already. The default means: no answer yet.
 struct SeenAnswer {
   TxId txid;
   std::uint64_t tag = 0;  // equal replies have equal tags, and none has 0
@@ -58,7 +58,7 @@ struct SeenAnswer {
   static SeenAnswer of(const Answer& answer);
 };
 
-// A watch lasts until the last copy of this is dropped: see varve/watch.h.
+// A watch lasts until the last copy of this handle is dropped: see varve/watch.h.
 struct [[nodiscard]] QueryWatch {
   std::shared_ptr<void> keeper;
 };

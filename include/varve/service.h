@@ -23,26 +23,27 @@ namespace varve {
 
 struct ServiceOptions {
   // Its `log` gets the lines of the whole service, unless the node has a `log` of its own. read()
-  // sets one that writes to standard error.
+  // sets a `log` that writes to standard error.
   Options engine;
   ReplicaOptions replica;
-  // Not set: the journal has no nodes, or they run in other processes. Its /metrics have those of
-  // the replica too.
+  // Not set: the journal has no nodes, or they run in other processes. A node's /metrics have the
+  // replica's metrics too.
   std::optional<EmbeddedNodeOptions> node;
 
   // host:port, where /metrics has the replica's metrics alone. Port 0: any; empty: nowhere.
   std::string http;
   std::vector<std::string> http_hosts;  // as EmbeddedNodeOptions::http_hosts
 
-  // The service follows the lists of names in this file. Within 5 seconds a name that is added to
-  // one of them has that right, and one that is removed has it no more, also on open connections.
-  // Other keys need a restart. read() sets it; empty: no file is followed.
+  // The service follows the lists of names in this file. Within 5 seconds an added name gains the
+  // right of its list, and a removed name loses that right, also on open connections. Other keys
+  // need a restart. read() sets this path; empty: no file is followed.
   std::string file;
   // host:port of the HTTP interface (docs/reference/http.md), with the certificates, `writers` and
   // `readers` of the replica. Port 0: any; empty: nowhere.
   std::string api{};
-  // Gives further lines for /metrics, in the text format of Prometheus. It runs as a query does:
-  // read the maps with .in(view). It runs once a second, or less often if it is slow.
+  // Gives further lines for /metrics, in the text format of Prometheus. The function runs as a
+  // query does: read the maps with .in(view). A slow function runs less often than once a second,
+  // which is the usual rate.
   std::function<std::string(const StateView& view)> gauges{};
 
   // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
@@ -52,8 +53,9 @@ struct ServiceOptions {
 // All functions may be called on any thread but Varve's own.
 class Service {
  public:
-  // Runs on a thread of its own when the service has started. It must not throw, and must return
-  // when the token asks for that. The service is stopped meanwhile, so no call waits for ever.
+  // Runs on a thread of its own when the service has started. The function must not throw, and must
+  // return when the token requests a stop. The service is stopped meanwhile, so no call waits for
+  // ever.
   using WorkBesideService = std::function<void(Service&, const std::stop_token&)>;
 
   // For main(): takes the signals, and then does start() and run_until_signal(). So SIGTERM and
@@ -62,10 +64,10 @@ class Service {
   static Result<void> run_as_main(ServiceOptions options, StateMachine& machine,
                                   const WorkBesideService& work = nullptr);
 
-  // Starts the node and then the replica, and returns when that follows the log. By default a file
-  // lets it wait for ever for the other nodes, and for a format, a move or a restore. Its node
-  // serves meanwhile. On a file: journal it leads at once. `machine` must outlive the service. It
-  // takes over no signal.
+  // Starts the node and then the replica, and returns when the replica follows the log. With the
+  // defaults of a file, the start waits for ever for the other nodes, and for a format, a move or a
+  // restore. The node serves meanwhile. On a file: journal the replica leads at once. `machine`
+  // must outlive the service. start() takes over no signal.
   // Errors: those of ServiceOptions::read(), EmbeddedNode::start() and Replica::start().
   static Result<std::unique_ptr<Service>> start(const std::string& file, StateMachine& machine);
   static Result<std::unique_ptr<Service>> start(ServiceOptions options, StateMachine& machine);
@@ -73,25 +75,25 @@ class Service {
   // Calls stop() if you have not.
   virtual ~Service() = default;
 
-  // Both live as long as the service, also after stop(). nullptr: it has no node.
+  // Both live as long as the service, also after stop(). nullptr: the service has no node.
   virtual Replica& replica() = 0;
   virtual EmbeddedNode* node() = 0;
   // Where /metrics is served: the port of ServiceOptions::http, or else the node's. 0: nowhere.
   virtual unsigned http_port() const = 0;
 
-  // Reads the certificates and the lists of names again, at once. What cannot be read stays as it
-  // was, and the result says why. Without TLS it does nothing.
+  // Reads the certificates and the lists of names again, at once. If a file cannot be read, its old
+  // content stays in use, and the result says why. Without TLS reload() does nothing.
   virtual Result<void> reload() = 0;
 
   // Closes the replica, and then stops the node. Every call waits for the end and returns the same
   // result.
   virtual Result<void> stop() = 0;
 
-  // Waits until another thread has called stop(), and returns the result of that.
+  // Waits until another thread has called stop(), and returns the result of stop().
   virtual Result<void> wait() = 0;
 
-  // The same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). It handles
-  // these three signals only until it returns. kBusy: another call in this process handles them.
+  // The same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). The call handles these
+  // three signals only until it returns. kBusy: another call in this process handles them.
   virtual Result<void> run_until_signal() = 0;
 
   // Of ServiceOptions::api; 0: there is none.

@@ -1,4 +1,4 @@
-// A checker for your own tests. It needs no journal.
+// A checker for your own tests. The checker needs no journal.
 //
 //   const varve::Result<void> checked = varve::check_state_machine<Scheduler>({
 //       varve::make_message<Operation>([](auto operation) { ... }),
@@ -17,20 +17,21 @@ namespace varve {
 
 using MachineMaker = std::function<std::unique_ptr<StateMachine>()>;
 
-// Applies the transactions, and plays what replicas do. Before each one a second machine loads the
-// records of the first one, and then applies it too. kRefused names the first difference:
+// Applies the transactions, and plays what replicas do. Before each transaction a second machine
+// loads the records of the first machine, and then applies that transaction too. kRefused names the
+// first difference:
 //
 // - the loaded machine saves other records, has other checksums, or replies in another way;
-// - a machine that replays all transactions differs from the first one;
+// - a machine that replays all transactions differs from the first machine;
 // - the records or the answers of a frozen view change with later transactions;
 // - reset() leaves something behind, or a function throws;
 // - a use of a map is suspicious: see has_more(), change(), and reset() of a RecordState.
 //
 // After the last transaction each timer expires, with the same checks.
-// It runs the newest version, and leaves out what validate() refuses. It fails when that is all.
-// The time grows with the number of transactions times the size of the state, so give it some
-// hundreds. `make` gives a new machine at each call. Each view gets all `questions`, from a caller
-// without a name.
+// The checker runs the newest version, and leaves out each transaction that validate() refuses. The
+// check fails when validate() refuses all transactions. The time grows with the number of
+// transactions times the size of the state, so pass a few hundred transactions. `make` gives a new
+// machine at each call. Each view gets all `questions`, from a caller without a name.
 Result<void> check_state_machine(const MachineMaker& make,
                                  const std::vector<std::string>& transactions,
                                  const std::vector<std::string>& questions = {});

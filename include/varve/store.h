@@ -15,7 +15,7 @@
 
 namespace varve {
 
-// SCHEME://HOST,.../PATH?endpoint=URL&tls=yes&open=yes. It never holds a key.
+// SCHEME://HOST,.../PATH?endpoint=URL&tls=yes&open=yes. An address never holds a key.
 struct StoreAddress {
   std::string scheme;  // "zk", "s3", "hdfs", "store" (only a program has these), or "file"
   std::vector<std::string> hosts;  // HOST or HOST:PORT; for S3 the bucket
@@ -34,8 +34,8 @@ struct StoreTraits {
   std::chrono::milliseconds lease{10'000};              // of a new journal
   std::chrono::milliseconds poll_interval{250};         // how often a standby asks for news
   std::uint64_t budget_bytes = 0;  // one journal keeps at most this much here; 0: no bound
-  // How often a standby asks while it has a watch. Set it only if a watch also wakes when its
-  // connection ends. 0: as poll_interval.
+  // How often a standby asks while it has a watch. Set this interval only if a watch also wakes
+  // when its connection ends. 0: as poll_interval.
   std::chrono::milliseconds watched_poll_interval{0};
   // While reconnects() stays the same, no read shows an older state of the store than a fresh read
   // that has returned before it.
@@ -62,33 +62,33 @@ class Store {
   virtual StoreTraits traits() const { return {}; }
 
   // Makes the object whole and durable, or not at all. Of all calls for one name, from all
-  // machines, only one succeeds. The others get kExists.
+  // machines, only one call succeeds. The other calls get kExists.
   virtual Result<void> create(const std::string& name, Bytes bytes) = 0;
-  // Makes or replaces the object. It need not be durable.
+  // Makes or replaces the object. The object need not be durable.
   virtual Result<void> overwrite(const std::string& name, Bytes bytes) = 0;
   // kNotFound is only for an object that is missing, never for a missing store or right.
   virtual Result<StoreBytes> get(const std::string& name, StoreRead read) = 0;
-  // The names above `after` in the folder, sorted. Both are without the folder. The list has each
-  // object that is there all through the call. A missing folder is empty.
+  // The names above `after` in the folder, sorted. `after` and the names are without the folder.
+  // The list has each object that is there all through the call. A missing folder is empty.
   virtual Result<std::vector<std::string>> list(const std::string& folder,
                                                 const std::string& after) = 0;
   // A missing object is no error. For an arbiter the removal must be durable when the call returns.
   virtual Result<void> remove(const std::string& name) = 0;
 
   // Optional, and only a hint: calls `wake` on any thread when the object exists. A new watch of a
-  // name replaces the old one. It must not block.
+  // name replaces the old watch. The call must not block.
   virtual void watch(const std::string& /*name*/, const std::function<void()>& /*wake*/) {}
   // Optional: Varve needs this store no longer, and calls under way should end soon.
   virtual void cancel() {}
   // Optional: a number that rises when a connection has broken, also if no call has failed. Varve
-  // then checks the journal before it acknowledges a commit. It must not block.
+  // then checks the journal before it acknowledges a commit. The call must not block.
   virtual std::uint64_t reconnects() const { return 0; }
-  // Optional: a call is slow, and Varve will make it again beside the first. Calls from now on
-  // should use a new connection, to another server if there is one. Calls under way go on. It must
-  // not block.
+  // Optional: a call is slow, and Varve will repeat that call beside the first attempt. Calls from
+  // now on should use a new connection, to another server if possible. Calls under way go on. This
+  // call must not block.
   virtual void reroute() {}
-  // Optional: what the answers so far have announced and can lose a journal, such as a rule that
-  // removes old objects. One line each, with the remedy. It must not block.
+  // Optional: the dangers to a journal that the store's answers have shown so far, such as a rule
+  // that removes old objects. One line each, with the remedy. The call must not block.
   virtual std::vector<std::string> problems() const { return {}; }
   // Optional, for `varve doctor`: asks for the layouts and settings with which one silent server
   // stalls a journal. One line each, with the remedy.
@@ -103,7 +103,7 @@ class Store {
 // open one address several times, on any thread.
 using StoreOpener = std::function<Result<std::shared_ptr<Store>>(const StoreAddress& address)>;
 
-// Varve's own store for a zk://, s3:// or hdfs:// address. It connects at its first call.
+// Varve's own store for a zk://, s3:// or hdfs:// address. The store connects at its first call.
 Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address);
 
 }  // namespace varve

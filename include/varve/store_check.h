@@ -3,7 +3,7 @@
 //   for (const varve::StoreCheck& check : varve::check_store("store://mine/test", {open_mine}))
 //     EXPECT_TRUE(check.result) << check.rule << ": " << check.result.error().text();
 //
-// They cannot show that a store syncs its disks, nor what it does when a server fails.
+// The tests cannot show that a store syncs its disks, nor what the store does when a server fails.
 #pragma once
 
 #include <string>
@@ -26,7 +26,7 @@ struct StoreCheck {
 };
 
 // Writes only to the folder "probe", and removes its objects, so a journal may run at the address.
-// A call that gives kIo is repeated for StoreTraits::lease, or 10 s if that is less. The list ends
+// A call that gives kIo is repeated for StoreTraits::lease, but for at most 10 s. The list ends
 // early when a call fails for good.
 std::vector<StoreCheck> check_store(const std::string& address,
                                     const StoreCheckOptions& options = {});

@@ -31,7 +31,7 @@ using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
 // transaction. The result is equal on each replica and at each replay. A wall clock can step, so
 // use the result for stamps, and timers for durations. In a query or a call the result is the time
 // of the view's last transaction. After the load of an image that time is 0 until the next
-// transaction.
+// transaction, so do not use it as the current time.
 inline WallTime transaction_time(const StateMachine& machine) {
   const detail::StateFacts* const view = detail::MachineHooks::facts_of_view(machine, true);
   return WallTime(std::chrono::microseconds(
@@ -43,7 +43,7 @@ inline WallTime transaction_time(const StateMachine& machine) {
 // Threads: the state machine's, but for in() and renew().
 class Timers {
  public:
-  // A text of any kind, also that of a record.
+  // A text of any kind, also a text of a record.
   struct Key {
     Key(const char* given) : text(given) {}
     Key(const std::string& given) : text(given) {}
@@ -51,7 +51,7 @@ class Timers {
     Key(capnp::Text::Reader given) : text(given.begin(), given.size()) {}
     std::string_view text;
   };
-  // It has the duties of apply(), and may set the timer again.
+  // The function has the duties of apply(), and may set the timer again.
   using OnExpiry = std::function<void(const std::string& key)>;
 
   static constexpr std::size_t kKeyBytesMax = 1024;
@@ -69,18 +69,19 @@ class Timers {
   // These two replace the key's timer. kInvalidArgument: the key, the duration or the time is out
   // of range, and nothing has changed.
   //
-  // A lease is due when a leader could take renewals for the whole duration, and got none. Time
-  // without a leader does not count: a new term gives it its duration and one election timeout.
+  // A lease is due when a leader could take renewals for the whole duration, and got no renewal.
+  // Time without a leader does not count: a new term gives each lease its duration and one election
+  // timeout.
   Result<void> set_lease(Key key, std::chrono::milliseconds duration);
-  // A deadline is due when the leader's wall clock has passed it. A failover does not prolong it.
-  // The deadlines of all sets expire in the order of their times.
+  // A deadline is due when the leader's wall clock has passed its time. A failover does not
+  // postpone a deadline. The deadlines of all sets expire in the order of their times.
   Result<void> set_at(Key key, WallTime deadline);
   // False: the key has no timer.
   bool cancel(Key key);
 
   bool contains(Key key) const;
   std::size_t size() const;
-  // The same two for a query or a call. It is valid as long as the view.
+  // The same two for a query or a call. An InView is valid as long as the view.
   struct InView {
     // A view does not know the renewals, so it cannot tell when a lease is due.
     struct Listed {
@@ -104,8 +105,8 @@ class Timers {
   // The same for heartbeats that come in another way. Any thread. kNotFound: as false above.
   // kNotActive: this replica does not lead, or Reign::holds() is false.
   //
-  // In apply() the state alone decides: it succeeds on each replica if the key has a lease. The
-  // leader renews that lease, but cannot stop an expiry that is under way. set_lease() can.
+  // In apply() the state alone decides: the call succeeds on each replica if the key has a lease.
+  // The leader renews that lease, but cannot stop an expiry that is under way. set_lease() can.
   Result<void> renew(Key key) const;
 
  private:

@@ -5,12 +5,13 @@
 //   });
 //
 // A Client and a Replica have watch_query(). The first answer is linearizable. A watch may skip a
-// state, but never the newest one, and its txids never go back. It continues across failovers.
-// It ends with kRefused when a restore or a recovery would give it an older txid.
+// state, but never the newest state, and its txids never go back. A watch continues across
+// failovers.
+// A watch ends with kRefused when a restore or a recovery would give an older txid.
 // Threads: the function is called as the completion of a query is. Dropping the watch waits for a
-//          call on another thread, and no call follows. The function itself may drop it.
+//          call on another thread, and no call follows. The function itself may drop the watch.
 // Errors:  kBusy says once that no replica serves the watch now, and the watch goes on. Any other
-//          error is the last call: those of a query, and kRefused when each replica is too old or
+//          error is the last call: an error of a query, or kRefused when each replica is too old or
 //          has too many watches.
 #pragma once
 
@@ -30,8 +31,8 @@ namespace varve {
 inline constexpr std::size_t kWatchesMax = 262'144;
 inline constexpr std::size_t kWatchedQuestionBytesMax = 256U << 20;
 
-// Waits for an answer that differs from `last`. nullopt: none has come within the time. `source` is
-// a Client or a Replica. Not in a completion.
+// Waits for an answer that differs from `last`. nullopt: no such answer has come within the time.
+// `source` is a Client or a Replica. Do not call this function in a completion.
 template <typename Source>
 Result<std::optional<Answer>> wait_for_change(Source& source, Bytes question, const Answer& last,
                                               std::chrono::milliseconds within) {
@@ -51,7 +52,8 @@ Result<std::optional<Answer>> wait_for_change(Source& source, Bytes question, co
   return changed.get();
 }
 
-// The checked data of a reply. Its Readers are valid as long as it, or a copy of it.
+// The checked data of a reply. Its Readers are valid as long as this object, or a copy of this
+// object.
 template <typename T>
 class TypedAnswer {
  public:

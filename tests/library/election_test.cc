@@ -1,5 +1,4 @@
-// Replicas that elect by themselves. The numbers are those of the nasty histories in
-// docs/internals/protocol.md.
+// Replicas that elect by themselves, by the rules of docs/internals/replica-protocol.md.
 #include "library/election.h"
 
 #include <algorithm>
