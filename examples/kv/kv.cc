@@ -1,15 +1,20 @@
-// A replicated key-value server.   kv CONFIGURATION
-// Run it on each host with the file of `varve cluster init`: see docs/quickstart.md. Any copy takes
-// writes and answers queries.
+// A key-value server: see docs/quickstart.md.
 //
-// Or without a file:               kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]
-// Give each copy one HOST:PORT of the journal's address. Without a PORT it has no journal node.
+//   kv --dir DIRECTORY    one process, with HTTP at 127.0.0.1:8487
+//   kv CONFIGURATION      a replica, with the file of `varve cluster init`
+//   kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]
+//
+// The last form is a replica without a file. Give each replica one HOST:PORT of the journal's
+// address. Without a PORT the replica has no journal node.
+#include <kj/vector.h>
+
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <regex>
 #include <string>
+#include <string_view>
 #include <thread>
 
 #include "kv.capnp.h"
@@ -29,8 +34,16 @@ struct Store : varve::RecordState<kv::Operation, kv::Query> {
   }
 
   varve::Reply query(const varve::StateView& view, kv::Query::Reader question) const override {
+    if (question.isList()) return {.data = list(view, question.getList())};
     if (const auto entry = entries.in(view).find(question.getGet())) return {1, entry->getValue()};
     return {};
+  }
+
+  std::string list(const varve::StateView& view, capnp::Text::Reader prefix) const {
+    kj::Vector<kj::String> pairs;
+    for (const kv::Entry::Reader entry : entries.in(view).starting_with(prefix).first(100))
+      pairs.add(kj::str(entry.getKey(), "=", entry.getValue()));
+    return kj::strArray(pairs, " ").cStr();
   }
 };
 
@@ -39,6 +52,17 @@ T must(varve::Result<T> result) {
   if (result) return std::move(*result);
   std::cerr << "kv: " << result.error().text() << "\n";
   std::quick_exit(EXIT_FAILURE);
+}
+
+varve::ServiceOptions options_of_one_process(const std::filesystem::path& directory) {
+  std::filesystem::create_directories(directory);
+  varve::ServiceOptions options;
+  options.engine.journal = "file://" + (std::filesystem::canonical(directory) / "journal").string();
+  options.engine.log = [](varve::LogLevel level, std::string_view line) {
+    if (level >= varve::LogLevel::kInfo) std::cerr << "kv: " + std::string(line) + "\n";
+  };
+  options.api = "127.0.0.1:8487";
+  return options;
 }
 
 varve::ServiceOptions options_of_words(int argc, char** argv) {
@@ -97,15 +121,18 @@ void tick(varve::Replica& replica, const Store& store, const std::string& name, 
 }
 
 int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
-  if (argc == 2 ? argv[1][0] == '-' : argc != 4 && argc != 5)
-    return std::cerr << "usage: kv CONFIGURATION\n"
+  const bool is_alone = argc == 3 && std::string_view(argv[1]) == "--dir";
+  if (!is_alone && (argc == 2 ? argv[1][0] == '-' : argc != 4 && argc != 5))
+    return std::cerr << "usage: kv --dir DIRECTORY\n"
+                        "       kv CONFIGURATION\n"
                         "       kv JOURNAL DIRECTORY HOST[:PORT] [TLS_DIRECTORY]\n",
            2;
-  const auto options =
-      argc == 2 ? must(varve::ServiceOptions::read(argv[1])) : options_of_words(argc, argv);
+  const auto options = is_alone    ? options_of_one_process(argv[2])
+                       : argc == 2 ? must(varve::ServiceOptions::read(argv[1]))
+                                   : options_of_words(argc, argv);
   Store store;
   const auto clock = [&](varve::Service& service, const std::stop_token& stop) {
-    for (long count = 1; !stop.stop_requested(); ++count) {
+    for (long count = 1; !is_alone && !stop.stop_requested(); ++count) {
       tick(service.replica(), store, options.replica.name, count);
       std::this_thread::sleep_for(std::chrono::seconds(1));
     }
