@@ -9,7 +9,6 @@
 #include <cstdlib>
 #include <future>
 #include <iostream>
-#include <ranges>
 #include <source_location>
 #include <string>
 #include <thread>
@@ -362,10 +361,10 @@ struct Tour : varve::RecordState<Edit> {
 
     const auto is_small = [](File::Reader file) { return file.getSize() < 25; };
     check(std::ranges::count_if(files.equal_to("ann"), is_small) == 2);
-    const auto small = varve::make_message<Page>([&](Page::Builder answer) {
-      varve::copy_to_list(files | std::views::filter(is_small), answer, &Page::Builder::initFiles);
+    const auto two = varve::make_message<Page>([&](Page::Builder answer) {
+      varve::copy_to_list(files.all().first(2), answer, &Page::Builder::initFiles);
     });
-    check(small.root<Page>().getFiles().size() == 3);
+    check(two.root<Page>().getFiles()[1].getName() == "b");
   }
 
   void indexes() {
