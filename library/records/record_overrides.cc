@@ -92,8 +92,7 @@ std::string RecordOverrides::take_wrong_page(RecordMaps& state) {
   if (noted.load(std::memory_order_relaxed) == nullptr) return {};
   return fmt::format(
       "a page of \"{}\" was made by after(key).reversed().first(count), so it begins at the far "
-      "end "
-      "for each key: to page backwards, write reversed().after(key)",
+      "end for each key: to page backwards, write reversed().after(key)",
       noted.exchange(nullptr)->name());
 }
 

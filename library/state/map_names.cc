@@ -48,8 +48,7 @@ std::string clash_of_map_names(const StateMachine& machine) {
     if (is_own_section(name) || name == kAnswersSection)
       return fmt::format(
           "a map is named {:?}, as a section of Varve is, so a load may lose its records: move "
-          "them "
-          "to a map of another name",
+          "them to a map of another name",
           name);
   return "";
 }
