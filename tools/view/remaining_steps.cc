@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -61,18 +62,29 @@ std::string step_for_removal(const std::string& old) {
       old);
 }
 
-// Empty: the new journal's directory is not root's, or it has none.
+// For a missing folder the nearest folder above decides, because the program would create it there.
+bool belongs_to_root(const std::string& folder) {
+  std::filesystem::path path = std::filesystem::path(".") / folder;
+  struct stat facts {};
+  while (::stat(path.c_str(), &facts) != 0 && path.has_relative_path()) path = path.parent_path();
+  return facts.st_uid == 0;
+}
+
+// Empty: the new journal has no directory of root's.
 std::string step_for_owner(const std::string& journal, const std::string& images) {
   const Result<JournalUrl> url = typed_journal(journal);
-  struct stat facts {};
-  if (::geteuid() != 0 || !url || !kind_of(*url).traits().has_files ||
-      ::stat(url->path.c_str(), &facts) != 0 || facts.st_uid != 0)
-    return "";
-  std::string paths = as_shell_word(url->path);
+  if (::geteuid() != 0 || !url || !kind_of(*url).traits().has_files) return "";
+  std::string mkdir;
+  std::string paths = belongs_to_root(url->path) ? " " + as_shell_word(url->path) : "";
   const std::string folder = images.empty() ? images_beside(url->path) : images;
-  if (kind_of(*url).traits().own_directory && ::stat(folder.c_str(), &facts) == 0)
+  if (kind_of(*url).traits().own_directory && belongs_to_root(folder)) {
     paths += " " + as_shell_word(folder);
-  return fmt::format("If your program runs as another user than root: `chown -R USER {}`.", paths);
+    // A journal without an image lacks that folder.
+    if (::access(folder.c_str(), F_OK) != 0) mkdir = "mkdir -p " + as_shell_word(folder) + " && ";
+  }
+  if (paths.empty()) return "";
+  return fmt::format("If your program runs as another user than root: `{}chown -R USER{}`.", mkdir,
+                     paths);
 }
 
 void print_numbered(WorkWatcher& out, std::vector<std::string> steps) {
