@@ -52,7 +52,8 @@ Task<void> MemberReplication::run() {
     unreachable_ = !connected();
     session_ = nullptr;
     progress_.problem = ended.text();
-    if (ended.code() != ErrorCode::kFenced) outage_.note_failure(ended);  // a fence ends the term
+    // A fence ends the term, which has its own line in the log.
+    if (ended.code() != ErrorCode::kFenced && !is_removed_) outage_.note_failure(ended);
     if (unreachable_) log_.on_unreachable();
     // A member without room proves the empty append of each new connection, and refuses the next.
     if (worked && (lasted || ended.code() != ErrorCode::kNoSpace)) retry_ = options_.retry_min;

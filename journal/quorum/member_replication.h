@@ -38,6 +38,8 @@ class MemberReplication {
 
   const Member& member() const { return member_; }
   void set_role(MemberRole role) { member_.role = role; }
+  // The configuration no longer names the member, so its failures are no news for the operator.
+  void note_removal() { is_removed_ = true; }
 
   // Begins, and goes on until destroyed.
   void start();
@@ -100,6 +102,7 @@ class MemberReplication {
   std::string refusal_;
   std::chrono::nanoseconds retry_;  // between attempts to connect
   bool unreachable_ = false;
+  bool is_removed_ = false;
   std::uint32_t level_read_ = 0;
   OutageLog outage_;
   kj::Own<MemberSession> session_;

@@ -19,6 +19,7 @@ void QuorumMembers::adopt(Configuration next) {
         configuration_.members, [&](const Member& m) { return m.disk == member->member().disk; });
     if (named == configuration_.members.end()) {
       member->set_role(MemberRole::kLearner);  // a higher promise there does not end this reign
+      member->note_removal();
       tasks_.add(let_go(kj::mv(member)));
       continue;
     }

@@ -11,7 +11,9 @@ namespace varve {
 namespace {
 
 using ::testing::AllOf;
+using ::testing::Contains;
 using ::testing::HasSubstr;
+using ::testing::Not;
 
 class MemberChangeTest : public ::testing::Test {
  protected:
@@ -141,6 +143,18 @@ TEST_F(MemberChangeTest, a_node_with_the_disk_of_another_member_tells_that_it_is
   EXPECT_THAT(verdict_of(cluster_.world().wait(cluster_.node(3).status())),
               ::testing::HasSubstr("the leader refuses n3:8485: another disk"));
   EXPECT_EQ(verdict_of(cluster_.world().wait(cluster_.node(2).status())), "");
+}
+
+TEST_F(MemberChangeTest, the_leader_does_not_warn_of_a_member_that_it_has_removed) {
+  const SimDiskState empty = cluster_.machine(4).disk().snapshot();
+  begin();
+  restart_with(3, empty);
+  cluster_.world().run_for(std::chrono::seconds(5));
+  ASSERT_TRUE(cluster_.world().log_contains("sending to n3:8485 has failed"));
+  ASSERT_TRUE(remove(3));
+  ASSERT_TRUE(add(3));
+  cluster_.world().run_for(std::chrono::seconds(5));
+  EXPECT_THAT(cluster_.world().log_lines(), Not(Contains(HasSubstr("another disk"))));
 }
 
 TEST_F(MemberChangeTest, a_learner_that_has_lost_its_disk_begins_again) {
