@@ -25,9 +25,11 @@ function(varve_embed_schema target)
     string(MAKE_C_IDENTIFIER ${name} function)
     get_filename_component(folder ${output}/${stem} DIRECTORY)
     file(MAKE_DIRECTORY ${folder})
+    # capnp warns if PWD is not its working directory, as under `cmake --build`.
     add_custom_command(
       OUTPUT ${output}/${schema}.h ${output}/${schema}.c++
-      COMMAND ${VARVE_CAPNP} compile --src-prefix=${root} -I${root} -I${imports}
+      COMMAND ${CMAKE_COMMAND} -E env --unset=PWD
+              ${VARVE_CAPNP} compile --src-prefix=${root} -I${root} -I${imports}
               -o${VARVE_CAPNPC_CXX}:${output} ${root}/${schema}
       DEPENDS ${ARGN}
       VERBATIM)
