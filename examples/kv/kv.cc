@@ -15,6 +15,7 @@
 #include <regex>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <thread>
 
 #include "kv.capnp.h"
@@ -34,7 +35,7 @@ struct Store : varve::RecordState<kv::Operation, kv::Query> {
   }
 
   varve::Reply query(const varve::StateView& view, kv::Query::Reader question) const override {
-    if (question.isList()) return {.data = list(view, question.getList())};
+    if (question.hasList()) return {.data = list(view, question.getList())};
     if (const auto entry = entries.in(view).find(question.getGet())) return {1, entry->getValue()};
     return {};
   }
@@ -43,7 +44,8 @@ struct Store : varve::RecordState<kv::Operation, kv::Query> {
     kj::Vector<kj::String> pairs;
     for (const kv::Entry::Reader entry : entries.in(view).starting_with(prefix).first(100))
       pairs.add(kj::str(entry.getKey(), "=", entry.getValue()));
-    return kj::strArray(pairs, " ").cStr();
+    const kj::String all = kj::strArray(pairs, " ");
+    return {all.begin(), all.size()};  // a value may contain a zero byte
   }
 };
 
@@ -54,10 +56,19 @@ T must(varve::Result<T> result) {
   std::quick_exit(EXIT_FAILURE);
 }
 
-varve::ServiceOptions options_of_one_process(const std::filesystem::path& directory) {
-  std::filesystem::create_directories(directory);
+// Returns the absolute path.
+std::filesystem::path make_directory(const std::filesystem::path& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (!error) return std::filesystem::absolute(directory);
+  std::cerr << "kv: creating the directory " << directory << ": " << error.message() << "\n";
+  std::quick_exit(EXIT_FAILURE);
+}
+
+varve::ServiceOptions options_of_one_process(const char* name) {
+  const auto directory = std::filesystem::canonical(make_directory(name));
   varve::ServiceOptions options;
-  options.engine.journal = "file://" + (std::filesystem::canonical(directory) / "journal").string();
+  options.engine.journal = "file://" + (directory / "journal").string();
   options.engine.log = [](varve::LogLevel level, std::string_view line) {
     if (level >= varve::LogLevel::kInfo) std::cerr << "kv: " + std::string(line) + "\n";
   };
@@ -67,8 +78,7 @@ varve::ServiceOptions options_of_one_process(const std::filesystem::path& direct
 
 varve::ServiceOptions options_of_words(int argc, char** argv) {
   const std::string name = argv[3];
-  const auto directory = std::filesystem::absolute(argv[2]);
-  std::filesystem::create_directories(directory);
+  const auto directory = make_directory(argv[2]);
 
   varve::ServiceOptions options;
   options.engine.journal = argv[1];
