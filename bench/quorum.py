@@ -47,8 +47,12 @@ def measure_by_turns(bench, start_fanout):
     """Varve and the limit. Varve's figures include all passes."""
     figures = {}
     with contextlib.closing(start_fanout(bench, "fdatasync")) as fanout, \
-            turns.Limit(bench, fanout) as limit, turns.InOneSegment(bench, "cluster") as varve:
+            turns.Limit(bench, fanout) as limit, contextlib.ExitStack() as cluster:
+        varve = None
         for inflight, count in TURNS.items():
+            if varve is None or not varve.has_room():  # a fast disk fills the segment
+                cluster.close()
+                varve = cluster.enter_context(turns.InOneSegment(bench, "cluster"))
             before = varve.cpu_seconds()
             passes = turns.take_turns({LIMIT: limit, VARVE: varve}, inflight, count)
             load, members = ((now - then) / (len(passes) * turns.TURN_S)
