@@ -73,7 +73,9 @@ bool belongs_to_root(const std::string& folder) {
 // Empty: the new journal has no directory of root's.
 std::string step_for_owner(const std::string& journal, const std::string& images) {
   const Result<JournalUrl> url = typed_journal(journal);
-  if (::geteuid() != 0 || !url || !kind_of(*url).traits().has_files) return "";
+  if (::geteuid() != 0 || !url || !kind_of(*url).traits().has_files ||
+      ::access(url->path.c_str(), F_OK) != 0)
+    return "";
   std::string mkdir;
   std::string paths = belongs_to_root(url->path) ? " " + as_shell_word(url->path) : "";
   const std::string folder = images.empty() ? images_beside(url->path) : images;
