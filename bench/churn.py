@@ -40,7 +40,7 @@ class Server(Child):
                 "replica.listen": f"127.0.0.1:{listen}", "replica.api": f"127.0.0.1:{self.api}",
                 "replica.extra_transactions_kept": 0, "replica.segment_transactions_max": 500,
                 "log.segment_bytes": MIB, "log.disk_reserve_bytes": MIB,
-                "replica.views_on_demand": on_demand}
+                "replica.views_on_demand": on_demand, "replica.create_if_missing": True}
         with open(f"{directory}/{name}.toml", "w", encoding="utf-8") as file:
             file.writelines(f"{key} = {json.dumps(value)}\n" for key, value in keys.items())
         super().__init__("the server", "sh", "-c", 'exec "$0" "$1.toml" 2>>"$1.log"',

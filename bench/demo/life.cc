@@ -19,6 +19,7 @@ namespace {
 Options engine_options(const DemoLifeOptions& life) {
   Options options;
   options.journal = life.journal;
+  options.create_if_missing = true;
   options.image_directory = life.directory + "/images";
   options.writer_name = "varve demo";
   const DemoDisk disk(life.transactions);

@@ -179,6 +179,7 @@ Result<unsigned> ReplicaLife::start_node() {
 Result<void> ReplicaLife::follow() {
   Options engine;
   engine.journal = options_.journal;
+  engine.create_if_missing = true;
   engine.image_directory = options_.directory + "/images";
   engine.writer_name = options_.name;
   const DemoDisk disk(options_.transactions);

@@ -16,6 +16,7 @@ Options bench_options(const std::string& directory) {
   boost::filesystem::create_directory(path, ignored);
   Options options;
   options.journal = "file://" + (path / "journal").string();
+  options.create_if_missing = true;
   options.segment_transactions_max = UINT64_MAX;
   options.prepared_segments = 1;  // no stock is filled beside a measurement
   options.checkpoint_transactions = 0;

@@ -324,6 +324,7 @@ class ServiceHost {
     node.log = log_to(options_.directory + ".log");
     Options& engine = all.engine;
     engine.journal = options_.journal;
+    engine.create_if_missing = true;
     engine.image_directory = node.directory + "/.images";
     engine.tls = node.tls;
     engine.log = node.log;

@@ -92,6 +92,7 @@ Result<void> print_state_costs(const std::string& what, unsigned thousands,
                                const std::string& directory) {
   Options options;
   options.journal = "file://" + directory + "/journal";
+  options.create_if_missing = true;
   if (what == "records") return print_bytes_of_kind(options, thousands, kv_bench::Kind::RECORD);
   if (what == "leases") return print_bytes_of_kind(options, thousands, kv_bench::Kind::LEASE);
   if (what == "jobs") return print_times_of_jobs<CostedJobs>(options, thousands);

@@ -113,6 +113,7 @@ int main(int count, char** arguments) try {
   const std::string_view step = arguments[2];
   FileTree tree;
   varve::Options options{.journal = std::string("file://") + arguments[1] + "/journal"};
+  options.create_if_missing = true;
   options.checkpoint_transactions = options.checkpoint_log_bytes = 0;
   auto began = std::chrono::steady_clock::now();
   const auto print_time = [&began](const char* name) {

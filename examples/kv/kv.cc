@@ -69,6 +69,7 @@ varve::ServiceOptions options_of_one_process(const char* name) {
   const auto directory = std::filesystem::canonical(make_directory(name));
   varve::ServiceOptions options;
   options.engine.journal = "file://" + (directory / "journal").string();
+  options.engine.create_if_missing = true;  // for a first try; a server's file leaves this off
   options.engine.log = [](varve::LogLevel level, std::string_view line) {
     if (level >= varve::LogLevel::kInfo) std::cerr << "kv: " + std::string(line) + "\n";
   };

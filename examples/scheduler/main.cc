@@ -1,4 +1,5 @@
 // A job scheduler that survives kill -9:   scheduler file:///var/lib/scheduler/journal
+// `varve journal format ADDRESS` makes the journal before the first start.
 // Reads one operation in a line, and prints the reply when the operation is durable.
 //   add anna | submit make all | start anna | finish 4 it works | cancel 5 | remove anna | list
 //

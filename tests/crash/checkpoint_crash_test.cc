@@ -14,6 +14,7 @@ class CheckpointScenario : public CrashScenario {
  public:
   explicit CheckpointScenario(std::uint32_t images_kept) {
     options_.journal = std::string("file://") + ReplicaProcess::kJournal;
+    options_.create_if_missing = true;
     options_.segment_bytes_max = 64u << 10;
     options_.segment_transactions_max = 8;
     options_.disk_reserve_bytes = 0;

@@ -17,11 +17,11 @@ if(TARGET counter)
   add_test(NAME examples.counter_remembers
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/counter_remembers $<TARGET_FILE:counter>)
   set_tests_properties(examples.counter_remembers PROPERTIES TIMEOUT 60)
-  add_test(NAME examples.scheduler_survives
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_survives $<TARGET_FILE:scheduler>
-            $<$<TARGET_EXISTS:varve>:$<TARGET_FILE:varve>>)
-  set_tests_properties(examples.scheduler_survives PROPERTIES TIMEOUT 300)
   if(TARGET journalnode)
+    add_test(NAME examples.scheduler_survives
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scheduler_survives $<TARGET_FILE:scheduler>
+              $<TARGET_FILE:varve>)
+    set_tests_properties(examples.scheduler_survives PROPERTIES TIMEOUT 300)
     add_test(NAME examples.kv_takes_writes
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/kv_takes_writes $<TARGET_FILE:kv> $<TARGET_FILE:varve>)
     set_tests_properties(examples.kv_takes_writes PROPERTIES TIMEOUT 300)

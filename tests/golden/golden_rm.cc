@@ -57,6 +57,7 @@ rm::MasterKey key(std::uint32_t id) {
 Options golden_options(const std::string& data) {
   Options options;
   options.journal = "file://" + data + "/journal";
+  options.create_if_missing = true;
   options.writer_name = "golden";
   options.segment_bytes_max = 64u << 10;
   options.segment_transactions_max = 14;

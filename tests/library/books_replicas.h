@@ -36,7 +36,7 @@ class BooksReplica {
   }
   ~BooksReplica() noexcept { kill(); }
 
-  Options options;
+  Options options{.create_if_missing = true};
   bool dies_of_poison = false;  // else apply() only throws
 
   // `build_id`: equal for two starts of one build.

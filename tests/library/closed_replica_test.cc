@@ -17,6 +17,7 @@ TEST(ClosedReplicaTest, a_completion_that_asks_for_a_view_hears_that_it_is_close
   TempDirectory directory;
   Options options;
   options.journal = "file://" + directory.path("journal");
+  options.create_if_missing = true;
   options.segment_bytes_max = 1u << 20;
   options.disk_reserve_bytes = 1u << 20;
   LedgerMachine state;

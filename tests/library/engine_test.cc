@@ -29,6 +29,7 @@ class EngineTest : public ::testing::Test {
     char path[] = "/tmp/varve-engine-XXXXXX";
     directory_ = mkdtemp(path);
     options_.journal = "file://" + directory_ + "/journal";
+    options_.create_if_missing = true;
     options_.segment_bytes_max = 1u << 20;
     options_.disk_reserve_bytes = 1u << 20;
   }

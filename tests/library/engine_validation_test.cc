@@ -26,6 +26,7 @@ class EngineValidationTest : public ::testing::Test {
  protected:
   EngineValidationTest() {
     options_.journal = "file://" + directory_.path() + "/journal";
+    options_.create_if_missing = true;
     options_.segment_bytes_max = 1u << 20;
     options_.disk_reserve_bytes = 1u << 20;
   }

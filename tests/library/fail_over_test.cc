@@ -31,6 +31,7 @@ using std::chrono::steady_clock;
 Options options_for(const std::string& journal, const std::string& images) {
   Options options;
   options.journal = journal;
+  options.create_if_missing = true;
   options.image_directory = images;
   options.segment_bytes_max = 1u << 20;
   return options;

@@ -33,6 +33,7 @@ class ServiceWithIoThreads : public ::testing::TestWithParam<unsigned> {
   ServiceWithIoThreads() {
     certificates_.make("localhost", "localhost", "ca");
     options_.engine.journal = "file://" + directory_.path("journal");
+    options_.engine.create_if_missing = true;
     options_.engine.segment_bytes_max = 1U << 20;
     options_.engine.disk_reserve_bytes = 0;
     options_.engine.tls = certificates_.files("localhost");

@@ -33,6 +33,7 @@ class LogReaderTest : public ::testing::TestWithParam<std::string> {
     LedgerMachine state;
     Options options;
     options.journal = journal_;
+    options.create_if_missing = true;
     options.image_directory = directory_.path("images");
     auto engine = Engine::open(options, state);
     ASSERT_TRUE(engine) << engine.error().text();

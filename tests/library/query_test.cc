@@ -24,6 +24,7 @@ class Queries : public ::testing::Test {
  protected:
   Queries() {
     options_.journal = "file://" + directory_.path("journal");
+    options_.create_if_missing = true;
     options_.image_directory = directory_.path("images");
     options_.segment_bytes_max = 1U << 20;
     options_.disk_reserve_bytes = 0;

@@ -37,6 +37,7 @@ class ReignSubmit : public ::testing::TestWithParam<std::string> {
   Replica& start(std::size_t i) {
     Options options;
     options.journal = journal_;
+    options.create_if_missing = true;
     options.image_directory = directory_.path("images" + std::to_string(i));
     options.segment_bytes_max = 1U << 20;
     options.disk_reserve_bytes = 0;

@@ -24,6 +24,7 @@ class WithoutNodes : public ::testing::TestWithParam<std::string> {
   Options options(const std::string& name) const {
     Options options;
     options.journal = address_;
+    options.create_if_missing = true;
     options.image_directory = directory_.path(name);
     options.segment_bytes_max = 1U << 20;
     options.disk_reserve_bytes = 0;

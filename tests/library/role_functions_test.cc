@@ -22,6 +22,7 @@ class RoleFunctionsTest : public ::testing::Test {
   void start_and_lead() {
     Options options;
     options.journal = "file://" + directory_.path("journal");
+    options.create_if_missing = true;
     options.segment_bytes_max = 1u << 20;
     auto replica = Replica::start(std::move(options), roles_, state_);
     ASSERT_TRUE(replica) << replica.error().text();

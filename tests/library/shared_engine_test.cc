@@ -23,6 +23,7 @@ class SharedEngineTest : public ::testing::Test {
   Options options(const std::string& name) {
     Options options;
     options.journal = "shared://" + directory_.path("journal");
+    options.create_if_missing = true;
     options.image_directory = directory_.path("images-" + name);
     options.writer_name = name;
     options.segment_bytes_max = 1u << 20;

@@ -42,7 +42,7 @@ class SimReplica {
   }
   ~SimReplica() noexcept { kill(); }
 
-  Options options;
+  Options options{.create_if_missing = true};
   ElectionOptions election;     // the test elects, unless this says that it stands
   std::string poison;           // apply() throws at it
   bool standby_blocks = false;  // until return_from_standby()

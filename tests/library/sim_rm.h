@@ -34,7 +34,7 @@ class SimRm {
   }
   virtual ~SimRm() noexcept {}
 
-  Options options;
+  Options options{.create_if_missing = true};
   std::string poison;       // apply() throws at it
   std::size_t answers = 0;  // so many completions submit the next transaction
   std::string image_directory = "/rm/images";

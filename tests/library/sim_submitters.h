@@ -175,7 +175,7 @@ class SimServer final : public SimSubmitter {
   ~SimServer() noexcept override {}
 
   // These are read by start().
-  Options options;
+  Options options{.create_if_missing = true};
   ReplicaOptions roles;
   LedgerMachine ledger;
   StateMachine* program = &ledger;

@@ -33,6 +33,7 @@ class ListeningReplicas : public ::testing::Test {
   Options options(std::size_t i) const {
     Options options;
     options.journal = journal_;
+    options.create_if_missing = true;
     options.image_directory = directory_.path("images" + std::to_string(i));
     options.segment_bytes_max = 1U << 20;
     options.disk_reserve_bytes = 0;

@@ -90,6 +90,7 @@ Arguments parse(int argc, char** argv) {
 Options options_of(const Arguments& a) {
   Options options;
   options.journal = "file://" + a.directory + "/journal";
+  options.create_if_missing = true;
   options.image_directory = a.images.empty() ? a.directory + "/images" : a.images;
   options.segment_bytes_max = a.segment_bytes;
   options.segment_transactions_max = a.segment_transactions;

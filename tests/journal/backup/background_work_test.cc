@@ -346,6 +346,7 @@ TEST(WorkOfAnEngine, is_shown_by_the_command) {
   std::filesystem::create_directories(directory.path("vault/letters"));
   Options options;
   options.journal = "shared://" + directory.path("journal") + "?elect=yes";
+  options.create_if_missing = true;
   options.image_directory = directory.path("images");
   options.segment_bytes_max = std::uint64_t{64} << 10;
   options.disk_reserve_bytes = 0;

@@ -38,6 +38,7 @@ class RealJournal : public ::testing::Test {
   Options options_for(const std::string& journal) {
     Options options;
     options.journal = journal;
+    options.create_if_missing = true;
     options.writer_name = "rm" + std::to_string(++programs_);
     if (!journal.starts_with("file")) options.image_directory = top.path(options.writer_name);
     options.segment_bytes_max = 64U << 10;

@@ -63,7 +63,7 @@ class RepairSite {
   const Home kind;
   const std::string home;
   const std::string images;
-  Options options;  // of the program's next start
+  Options options{.create_if_missing = true};  // of the program's next start
 
   // Transactions 1 to 60 in two reigns and six segments, and an image behind 15.
   void live_and_stop();

@@ -40,6 +40,7 @@ class StoreSite : public RepairSite {
   // The program's next start is on a machine that has nothing but this address.
   void go_to(const std::string& address) {
     options.journal = address;
+    options.create_if_missing = true;
     options.image_directory =
         address.starts_with("file") ? images_beside(url().path) : new_directory() + "/images";
   }

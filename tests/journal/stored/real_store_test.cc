@@ -22,6 +22,7 @@ struct EngineOnStore {
   explicit EngineOnStore(const std::string& address) {
     Options options;
     options.journal = address;
+    options.create_if_missing = true;
     options.image_directory = scratch.path("images");
     options.store_lease = std::chrono::seconds(4);
     options.quorum_patience = std::chrono::minutes(1);  // a half-sent create may block its name

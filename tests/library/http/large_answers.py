@@ -28,7 +28,7 @@ class LargeAnswers(unittest.TestCase):
             f'journal = "file://{home}/journal"\n'
             f"[log]\nsegment_bytes = {MIB}\ndisk_reserve_bytes = {MIB}\n"
             f'[replica]\nlisten = "127.0.0.1:0"\napi = "127.0.0.1:{self.address[1]}"\n'
-            f"answer_bytes_max = {answer_bytes_max}\n"
+            f"answer_bytes_max = {answer_bytes_max}\ncreate_if_missing = true\n"
             f"io_threads = {os.environ.get('VARVE_TEST_IO_THREADS', 0)}\n")
         self.server = self.enterContext(subprocess.Popen([PLAIN_SERVER, home / "server.toml"]))
         self.addCleanup(self.server.terminate)

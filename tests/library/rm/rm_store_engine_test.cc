@@ -46,6 +46,7 @@ class RmStoreEngineTest : public testing::Test {
  protected:
   RmStoreEngineTest() {
     options_.journal = "file://" + directory_.path("journal");
+    options_.create_if_missing = true;
     options_.segment_bytes_max = options_.disk_reserve_bytes = 1u << 20;
     rm_options_.operation_bytes_max = 4096;
   }

@@ -21,6 +21,7 @@ class RmStoreReplicaTest : public testing::Test {
   std::unique_ptr<RmStore> start(const std::string& name) {
     Options options;
     options.journal = "shared://" + directory_.path("journal");
+    options.create_if_missing = true;
     options.image_directory = directory_.path("images-" + name);
     options.segment_bytes_max = options.disk_reserve_bytes = 1u << 20;
     ReplicaOptions roles;

@@ -72,6 +72,7 @@ int main(int, char** argv) {
   Jobs state;
   varve::Options options;
   options.journal = argv[1];
+  options.create_if_missing = true;
   options.segment_bytes_max = options.disk_reserve_bytes = 1 << 20;
   auto engine = varve::Engine::open(options, state);
   if (!engine) return fail_with(engine.error().text());

@@ -22,7 +22,9 @@ def start(cluster):
     if cluster.store:
         cluster.point_at(f"{cluster.store}/main")
     cluster.start_stopped_hosts()
-    if not cluster.store:
+    if cluster.store:
+        varve("journal format")
+    else:
         # A busy machine must cause no election. The failover after a kill takes no longer.
         varve("journal format", "--lease", "10s", "--timeout", PATIENCE_S)
     cluster.start_clients()

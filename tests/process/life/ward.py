@@ -183,8 +183,7 @@ class Ward:
     def start(self) -> None:
         for host in self.hosts:
             host.start()
-        if self.has_nodes:
-            self.varve("journal format", "--timeout", PATIENCE_S)
+        self.varve("journal format", "--timeout", PATIENCE_S)
         self.leader()
         self.write()
 

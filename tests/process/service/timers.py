@@ -144,7 +144,9 @@ class Expiries(TimerStage):
         self.assertEqual(renewal["code"], 1)
 
     def test_a_lease_expires_in_a_directory(self):
-        self.expire_alone(f"file://{Path.cwd()}/journal")
+        journal = f"file://{Path.cwd()}/journal"
+        self.varve("journal format", journal)
+        self.expire_alone(journal)
 
     def test_a_lease_expires_in_a_shared_directory(self):
         journal = f"shared://{Path.cwd()}/journal?elect=yes"

@@ -124,6 +124,7 @@ class OddProgram : public ::testing::Test {
   void SetUp() override {
     ASSERT_NE(::mkdtemp(directory_.data()), nullptr);
     options_.journal = "file://" + directory_ + "/journal";
+    options_.create_if_missing = true;
     options_.segment_bytes_max = options_.disk_reserve_bytes = 64U << 10;
     roles_.listen = "127.0.0.1:0";
   }

@@ -88,6 +88,7 @@ public final class Allowed040 {
 
   private Replica.Builder builder() {
     return Replica.builder("file://" + folder.getRoot() + "/journal")
+        .option("create_if_missing", true)
         .option("segment_bytes_max", 1 << 20)
         .option("prepared_segments", 1);
   }

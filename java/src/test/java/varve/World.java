@@ -45,6 +45,7 @@ public abstract class World {
 
   Replica.Builder file() {
     return Replica.builder(journal())
+        .option("create_if_missing", true)
         .option("segment_bytes_max", 1 << 20)
         .option("prepared_segments", 1);
   }

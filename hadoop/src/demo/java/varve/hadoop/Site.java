@@ -48,6 +48,7 @@ final class Site {
       site.unset(VARVE + key);
     }
     site.unset(VARVE + "node.clients");
+    site.setBoolean(VARVE + "create-if-missing", true); // in place of the guide's `journal format`
     TLS_KEYS.forEach(key -> site.unset(VARVE + key));
     return site;
   }

@@ -96,7 +96,7 @@ final class Soak {
       cluster.site.setInt(Settings.PREFIX + "extra-transactions-kept", 1000);
       cluster.startAll();
       Configuration conf = Site.of(cluster.site, "rm1");
-      conf.setBoolean(Settings.PREFIX + "format-if-empty", false);
+      conf.setBoolean(Settings.PREFIX + "create-if-missing", false);
       try (CommandJournal observer = new CommandJournal(dir -> Settings.ofCommand(conf, dir))) {
         new Soak(cluster, observer.journal, seed).rounds(rounds, killPercent);
       }

@@ -85,8 +85,8 @@ final class ClusterSteps {
           "# Set the keys of \"Embedded nodes\" (operating/hadoop.md) in yarn-site.xml, with:",
           "#   " + Settings.PREFIX + "journal = " + result.path("journal").asText(),
           "#   " + Settings.PREFIX + "node.clients = " + hosts,
-          "# Import the cluster's state, if it has one. Then start all ResourceManagers:",
-          "# they run the nodes, and make the journal.",
+          "# Import the cluster's state, if it has one. Then start all ResourceManagers, which run",
+          "# the nodes. Without an import, make the journal: " + TOOL + " journal format --timeout 1m",
           "# Keep authority.key secret: it can make certificates with all permissions.");
     } else if (verb.equals("add")) {
       Collections.addAll(

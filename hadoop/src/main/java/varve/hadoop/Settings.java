@@ -22,6 +22,7 @@ final class Settings {
   final Configuration conf;
   final String rmId;
   private final Map<String, String> fixed = new HashMap<>();
+  private boolean isMove;
 
   Settings(Configuration conf) {
     this.conf = conf;
@@ -47,6 +48,7 @@ final class Settings {
   static Settings ofMove(Configuration conf, Path scratch) {
     Settings settings = ofCommand(conf, scratch);
     settings.fixed.put("name", "varve-move");
+    settings.isMove = true;
     return settings;
   }
 
@@ -108,10 +110,12 @@ final class Settings {
     return choice("elector", "yarn", "lease").equals("lease");
   }
 
-  /** Whether a start may make the journal. The second key is the older name of the first. */
+  /** Whether an open may make the journal. A move is an operator's order, and a start is none. */
   boolean creates() {
-    return choice("create-if-missing", "true", "false").equals("true")
-        && choice("format-if-empty", "true", "false").equals("true");
+    if (!text("format-if-empty", "").isEmpty()) {
+      throw wrong("format-if-empty", "is gone: use " + PREFIX + "create-if-missing");
+    }
+    return choice("create-if-missing", "" + isMove, "" + !isMove).equals("true");
   }
 
   /** Whether these are the settings of ofLook(), whose caller expects a missing journal. */

@@ -34,7 +34,9 @@ public class AdministratorTest {
     Configuration site = world.site();
     Site.secure(site, world.newFolder().toPath().resolve("certificates"));
     Configuration first = Site.of(site, "rm1");
+    site.unset(Settings.PREFIX + "create-if-missing");
     List<ResourceManager> all = world.startAll(site);
+    ToolRun.of(first, "journal", "format", "--timeout", "1m").check();
     submit(awaitActive(all), 1);
     Wait.until("one may fail", () -> metric(all.get(0), "SurvivableFailures") == 1);
 

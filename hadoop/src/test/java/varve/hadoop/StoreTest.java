@@ -191,17 +191,13 @@ public class StoreTest {
   }
 
   @Test
-  public void aKeyForbidsToMakeTheJournal() throws Exception {
-    for (Configuration conf : Arrays.asList(world.file(), world.zk())) {
-      for (String key : Arrays.asList("create-if-missing", "format-if-empty")) {
-        Configuration strict = new Configuration(conf);
-        strict.setBoolean(Settings.PREFIX + key, false);
-        Journal journal = world.own(new Journal(Settings.ofCommand(strict, scratch())));
-        journal.follow();
-        Wait.until("it says why", () -> journal.problem().contains("journal format"));
-        journal.close(); // or it would open the new journal first, and keep its lock
-      }
-      conf.setBoolean(Settings.PREFIX + "create-if-missing", false);
+  public void onlyAnOrderMakesTheJournal() throws Exception {
+    for (Configuration conf : Arrays.asList(world.file(), world.zk(), world.quorum())) {
+      conf.unset(Settings.PREFIX + "create-if-missing");
+      Journal journal = world.own(new Journal(Settings.ofCommand(conf, scratch())));
+      journal.follow();
+      Wait.until("it says why", () -> journal.problem().contains("journal format"));
+      journal.close(); // or it would open the new journal first, and keep its lock
       ToolRun.of(conf, "journal", "format").check();
       assertEquals(0, world.active(conf).getAndIncrementEpoch());
     }

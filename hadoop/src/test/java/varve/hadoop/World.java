@@ -107,6 +107,7 @@ public final class World extends TemporaryFolder {
     conf.set(YarnConfiguration.RECOVERY_ENABLED, "true");
     conf.set(YarnConfiguration.RM_STORE, VarveRMStateStore.class.getName());
     conf.set(Settings.PREFIX + "journal", address);
+    conf.setBoolean(Settings.PREFIX + "create-if-missing", true);
     for (String key : YarnConfiguration.getServiceAddressConfKeys(conf)) {
       conf.set(key, "127.0.0.1:0");
     }

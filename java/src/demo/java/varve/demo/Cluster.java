@@ -120,9 +120,7 @@ final class Cluster {
 
   /** After the first start of all hosts. */
   void format() throws Exception {
-    if (!setUp.equals("zk")) {
-      tool("journal", "format", "--timeout", "1m");
-    }
+    tool("journal", "format", "--timeout", "1m");
   }
 
   /** Waits until the other hosts can do without this one. */
