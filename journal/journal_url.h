@@ -9,6 +9,7 @@
 
 #include "varve/error.h"
 #include "varve/store.h"
+#include "varve/types.h"
 
 namespace varve {
 
@@ -21,6 +22,9 @@ struct JournalUrl {
   StoreAddress store;                   // kStored
   std::optional<StoreAddress> archive;  // kStored
   bool elects = false;                  // kShared: the replicas elect by themselves
+  // kQuorum: the journal that an earlier step has found here. Each node of another journal is then
+  // refused. Nil: the nodes decide (protocol R125).
+  Uuid namespace_id{};
 };
 
 // A name has 1 to 64 letters, digits, '-', '_' and '.', and does not begin with '.'.

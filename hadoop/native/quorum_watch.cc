@@ -68,7 +68,7 @@ Result<void> QuorumWatch::keep_lease(std::chrono::milliseconds lease) {
     const std::vector<std::string> too_old = findings.who_cannot_read(kLeaseLevel);
     if (findings.configuration.level < kLeaseLevel && !too_old.empty())
       return Result<void>(fail(ErrorCode::kRefused, too_old.front()));
-    return set_lease(loop_->seams(), findings.journal, leader->node, lease);
+    return set_lease(loop_->seams(), findings.identity(), leader->node, lease);
   });
 }
 

@@ -138,6 +138,8 @@ Task<Result<kj::Own<JournalSource>>> open_quorum_source(Seams seams, JournalUrl 
   const auto gone = gone_to(findings.configuration);
   if (!goes_to.empty() && gone && *gone != goes_to)
     co_return fail(*objection_to_home(findings.journal, findings.configuration));
+  if (findings.ambiguity) co_return fail(*findings.ambiguity);
+  url.namespace_id = findings.namespace_id;
   std::vector<std::string> known = findings.addresses();
   if (!known.empty()) url.hosts = std::move(known);
   CO_ASSIGN_OR_RETURN(kj::Own<QuorumJournal> journal,

@@ -53,6 +53,7 @@ Result<void> check_node_address(const std::string& address) {
 
 Task<Result<void>> MemberChange::look() {
   findings_ = co_await survey_quorum(seams_, url_, options_.node_patience);
+  if (findings_.ambiguity) co_return fail(*findings_.ambiguity);
   if (findings_.best() == nullptr) {
     std::string text = fmt::format("journal {}: no node that was named holds a copy:", url_.name);
     for (const NodeFinding& node : findings_.nodes) text += fmt::format(" {};", node.problem);
@@ -60,6 +61,7 @@ Task<Result<void>> MemberChange::look() {
   }
   std::vector<std::string> known = findings_.addresses();
   url_.hosts = std::move(known);
+  url_.namespace_id = findings_.namespace_id;
   co_return ok();
 }
 
@@ -141,9 +143,7 @@ Task<bool> MemberChange::was_removed(std::string address, std::vector<std::strin
     const NodeFinding* node = findings_.node_at(address);
     if (node == nullptr || !node->state) co_return true;
   }
-  const wire::CopyState like = *findings_.best()->state;
-  const JournalIdentity journal{url_.name, like.namespace_id, like.lineage};
-  wire::Open open = wire::Open::of(journal);
+  wire::Open open = wire::Open::of(findings_.identity());
   const auto connection = co_await NodeConnection::open(seams_, std::move(address), std::move(open),
                                                         options_.node_patience);
   const auto* copy = connection ? std::get_if<wire::CopyState>(&(*connection)->opened()) : nullptr;
@@ -228,10 +228,9 @@ Task<Result<void>> MemberChange::ask_writer(wire::ChangeRequest request) {
 
 // True: the writer has made the change. False: no node knows a writer. kBusy: ask the writer again.
 Task<Result<bool>> MemberChange::ask_each(const wire::ChangeRequest& request) {
-  const wire::CopyState like = *findings_.best()->state;
+  const JournalIdentity journal = findings_.identity();
   const std::vector<std::string> addresses = findings_.addresses();
   for (const std::string& address : addresses) {
-    JournalIdentity journal{url_.name, like.namespace_id, like.lineage};
     wire::Open open = wire::Open::of(journal);
     auto connection =
         co_await NodeConnection::open(seams_, address, std::move(open), options_.change_patience);

@@ -34,22 +34,24 @@ Task<void> look_at(Seams seams, std::string journal, NodeFinding& finding,
 
 Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience) {
   std::deque<NodeFinding> found;
+  QuorumFindings findings = judge_answers(url.name, {}, url.namespace_id);
   std::vector<std::string> named = url.hosts;
-  while (true) {
+  for (bool is_in_address = true;; is_in_address = false) {
     kj::Vector<kj::Promise<void>> looking;
     for (const std::string& address : named) {
       if (std::ranges::count(found, address, &NodeFinding::address) > 0) continue;
-      found.push_back({.address = address});
+      found.push_back({.address = address, .is_in_address = is_in_address});
       looking.add(look_at(seams, url.name, found.back(), patience));
     }
     if (looking.empty()) break;
     kj::Promise<void> all = kj::joinPromises(looking.releaseAsArray());
     co_await kj::mv(all);
+    findings = judge_answers(url.name, std::vector(found.begin(), found.end()), url.namespace_id);
     for (const NodeFinding& finding : found)
-      if (finding.state)
+      if (finding.state && finding.state->namespace_id == findings.namespace_id)
         for (const std::string& node : nodes_named_by(*finding.state)) named.push_back(node);
   }
-  co_return judge_answers(url.name, std::vector(found.begin(), found.end()));
+  co_return findings;
 }
 
 }  // namespace varve

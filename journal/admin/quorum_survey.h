@@ -14,7 +14,7 @@
 
 namespace varve {
 
-// Asks all nodes that `url` names, at once, and then those that their configurations name. Waits at
+// Asks all nodes that `url` names, at once, and then the members that their journal names. Waits at
 // most `patience` for each.
 Task<QuorumFindings> survey_quorum(Seams seams, JournalUrl url, std::chrono::nanoseconds patience);
 

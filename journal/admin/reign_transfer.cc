@@ -12,11 +12,10 @@ namespace {
 // The active replica first commits all that was submitted to it.
 constexpr std::chrono::nanoseconds kOrderPatience = std::chrono::seconds(30);
 
-Task<Result<wire::Answer>> answer_through(Seams seams, std::string journal, std::string node,
+Task<Result<wire::Answer>> answer_through(Seams seams, JournalIdentity journal, std::string node,
                                           wire::Request request,
                                           std::chrono::nanoseconds patience) {
-  wire::Open open;
-  open.journal = std::move(journal);
+  wire::Open open = wire::Open::of(journal);
   CO_ASSIGN_OR_RETURN(
       kj::Own<NodeConnection> connection,
       co_await NodeConnection::open(seams, std::move(node), std::move(open), patience));
@@ -26,7 +25,7 @@ Task<Result<wire::Answer>> answer_through(Seams seams, std::string journal, std:
   co_return answer;
 }
 
-Task<Result<void>> order(Seams seams, std::string journal, std::string node,
+Task<Result<void>> order(Seams seams, JournalIdentity journal, std::string node,
                          wire::Request request) {
   CO_TRY(co_await answer_through(seams, std::move(journal), std::move(node), std::move(request),
                                  kOrderPatience));
@@ -35,7 +34,7 @@ Task<Result<void>> order(Seams seams, std::string journal, std::string node,
 
 }  // namespace
 
-Task<Result<std::string>> order_replica(Seams seams, std::string journal, std::string node,
+Task<Result<std::string>> order_replica(Seams seams, JournalIdentity journal, std::string node,
                                         wire::ReplicaOrder order,
                                         std::chrono::nanoseconds patience) {
   wire::Request request = order;
@@ -46,7 +45,7 @@ Task<Result<std::string>> order_replica(Seams seams, std::string journal, std::s
   co_return text == nullptr ? std::string() : *text;
 }
 
-Task<Result<void>> transfer_reign(Seams seams, std::string journal, std::string node,
+Task<Result<void>> transfer_reign(Seams seams, JournalIdentity journal, std::string node,
                                   std::string to) {
   wire::TransferRequest wanted;
   wanted.to = std::move(to);
@@ -54,7 +53,7 @@ Task<Result<void>> transfer_reign(Seams seams, std::string journal, std::string 
   co_return co_await order(seams, std::move(journal), std::move(node), std::move(request));
 }
 
-Task<Result<void>> pause_elections(Seams seams, std::string journal, std::string node,
+Task<Result<void>> pause_elections(Seams seams, JournalIdentity journal, std::string node,
                                    std::uint32_t seconds) {
   wire::ChangeRequest wanted;
   wanted.change = wire::PauseElections{seconds};
@@ -62,7 +61,7 @@ Task<Result<void>> pause_elections(Seams seams, std::string journal, std::string
   co_return co_await order(seams, std::move(journal), std::move(node), std::move(request));
 }
 
-Task<Result<void>> raise_level(Seams seams, std::string journal, std::string node,
+Task<Result<void>> raise_level(Seams seams, JournalIdentity journal, std::string node,
                                std::uint32_t level) {
   wire::ChangeRequest wanted;
   wanted.change = wire::RaiseLevel{level};
@@ -70,7 +69,7 @@ Task<Result<void>> raise_level(Seams seams, std::string journal, std::string nod
   co_return co_await order(seams, std::move(journal), std::move(node), std::move(request));
 }
 
-Task<Result<void>> commit_test_record(Seams seams, std::string journal, std::string node,
+Task<Result<void>> commit_test_record(Seams seams, JournalIdentity journal, std::string node,
                                       bool is_paused, std::chrono::nanoseconds patience) {
   wire::ChangeRequest wanted;
   wanted.change = wire::RaiseLevel{wire::RaiseLevel::kKeep};
@@ -87,7 +86,7 @@ Task<Result<void>> commit_test_record(Seams seams, std::string journal, std::str
   co_return ok();
 }
 
-Task<Result<void>> set_lease(Seams seams, std::string journal, std::string node,
+Task<Result<void>> set_lease(Seams seams, JournalIdentity journal, std::string node,
                              std::chrono::milliseconds lease) {
   CO_TRY(check_lease(lease));
   wire::ChangeRequest wanted;

@@ -18,7 +18,6 @@ class NodeSurvey final : public ReplicaSurvey {
  public:
   NodeSurvey(Seams seams, JournalUrl url, SurveyProof proof)
       : seams_(seams),
-        name_(url.name),
         watch_(seams, std::move(url),
                proof == SurveyProof::kNotNeeded ? WatchFor::kLeader : WatchFor::kHealth) {}
 
@@ -27,11 +26,11 @@ class NodeSurvey final : public ReplicaSurvey {
   ReplicaFindings findings() const override { return watch_.findings(); }
 
   Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
-    return transfer_reign(seams_, name_, asked.node, std::move(to));
+    return transfer_reign(seams_, findings().identity(), asked.node, std::move(to));
   }
   Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
                                   std::chrono::nanoseconds patience) override {
-    return order_replica(seams_, name_, asked.node, order, patience);
+    return order_replica(seams_, findings().identity(), asked.node, order, patience);
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
@@ -40,12 +39,11 @@ class NodeSurvey final : public ReplicaSurvey {
     if (found.leader() == nullptr)
       co_return fail(
           found.lack_of_leader().within("only the leader can do this (see `varve ha transfer`)"));
-    co_return co_await pause_elections(seams_, name_, found.leader()->node, seconds);
+    co_return co_await pause_elections(seams_, found.identity(), found.leader()->node, seconds);
   }
 
  private:
   Seams seams_;
-  const std::string name_;
   ReplicaWatch watch_;
 };
 
@@ -71,6 +69,9 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     found.configuration.pause_seconds = board_.pause().seconds;
     for (const SeenHeartbeat* heard : board_.replicas()) {
       if (!lives(*heard)) continue;
+      // A replica writes a note only where it has found its journal.
+      found.namespace_id = heard->note.namespace_id;
+      found.is_certain = true;
       wire::ReplicaInfo replica = heard->note.replica;
       if (found.find(replica.name) != nullptr && replica.problem.empty())
         replica.problem = "this name is used twice: give each replica its own name";

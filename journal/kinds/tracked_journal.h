@@ -25,6 +25,10 @@ class TrackedJournal {
   }
 
   // See the methods of MemberTracker with the same names.
+  void keep_to(Uuid namespace_id) {
+    if (given_.namespace_id.is_nil()) given_.namespace_id = namespace_id;
+    if (members_.get() != nullptr) members_->keep_to(namespace_id);
+  }
   void track() {
     if (members_.get() != nullptr) members_->track();
   }
@@ -34,7 +38,7 @@ class TrackedJournal {
   JournalUrl url() const { return members_.get() == nullptr ? given_ : members_->url(); }
 
  private:
-  const JournalUrl given_;
+  JournalUrl given_;
   kj::Own<MemberTracker> members_;  // null: the journal has no nodes
 };
 

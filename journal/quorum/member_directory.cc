@@ -12,6 +12,7 @@
 #include "journal/directory_member.h"
 #include "journal/lost_journal.h"
 #include "journal/quorum/commit_rule.h"
+#include "journal/quorum/journal_choice.h"
 #include "journal/wire/address_file.h"
 
 namespace varve {
@@ -22,10 +23,10 @@ constexpr std::chrono::nanoseconds kKeepConnections = std::chrono::milliseconds(
 
 }  // namespace
 
-Task<Result<void>> MemberDirectory::open(std::vector<std::string> addresses) {
+Task<Result<void>> MemberDirectory::open(std::vector<std::string> addresses, Uuid expected) {
   co_await recall(addresses);
   const Flag opening(opening_);
-  CO_TRY(co_await survey(std::move(addresses)));
+  CO_TRY(co_await survey(std::move(addresses), expected));
   tasks_.add(seams_.clock.after(kKeepConnections).then([this] { connections_.clear(); }));
   co_return ok();
 }
@@ -91,8 +92,10 @@ Task<void> MemberDirectory::flush() {
 
 // --- Asking the nodes ---
 
-Task<Result<void>> MemberDirectory::survey(std::vector<std::string> addresses) {
+Task<Result<void>> MemberDirectory::survey(std::vector<std::string> addresses, Uuid expected) {
   Patience patience(seams_.clock, options_.open_patience);
+  const std::vector<std::string> hosts = addresses;
+  Result<void> chosen = ok();
   bool late = false;
   while (true) {
     for (const auto& [address, problem] : problems_) addresses.push_back(address);
@@ -112,10 +115,15 @@ Task<Result<void>> MemberDirectory::survey(std::vector<std::string> addresses) {
           co_await forked.addBranch().then([] { return true; }).exclusiveJoin(kj::mv(soon));
       all = forked.addBranch();
       late = patience.is_over();
+      if (!is_known()) chosen = choose_among(hosts, expected);
       if (done || majority_seen() || late) break;
     }
-    if (auto several = several_journals()) co_return fail(*std::move(several));
+    if (auto several = several_lineages()) co_return fail(*std::move(several));
     if (majority_seen()) break;
+    const auto has_copy = [this](const std::string& host) { return shown_[host].has_value(); };
+    if (!chosen && std::ranges::all_of(hosts, has_copy)) co_return chosen;
+    // A silent host may still come up and decide, so a later attempt may succeed.
+    if (!chosen && late) co_return fail(chosen.error().with_code(ErrorCode::kIo));
     if (auto unfinished = unfinished_move()) co_return fail(*std::move(unfinished));
     if (late || all_foreign()) co_return fail(nobody_answers());
     co_await seams_.clock.after(kAskAllAgain);
@@ -123,7 +131,44 @@ Task<Result<void>> MemberDirectory::survey(std::vector<std::string> addresses) {
   const wire::CopyState& first = seen_.begin()->second.state;
   journal_.namespace_id = first.namespace_id;
   journal_.lineage = first.lineage;
+  shown_.clear();
   co_return ok();
+}
+
+// Sorts the copies that have been shown into those of the journal that `hosts` mean, and strangers.
+// Each call begins anew, because a later answer may change the choice.
+Result<void> MemberDirectory::choose_among(const std::vector<std::string>& hosts, Uuid expected) {
+  std::vector<JournalVote> votes;
+  for (const std::string& host : hosts) {
+    const auto shown = shown_.find(host);
+    if (shown != shown_.end() && shown->second)
+      votes.push_back({host, false, shown->second->namespace_id, shown->second->disk,
+                       nodes_named_by(*shown->second)});
+    else
+      votes.push_back({host, shown == shown_.end()});
+  }
+  seen_.clear();
+  newest_ = NewestMembers();
+  known_committed_ = TxId();
+  Uuid meant = expected;
+  if (meant.is_nil()) {
+    const Result<JournalChoice> choice = choose_journal(votes);
+    if (!choice) return fail(choice.error().within("journal " + journal_.name));
+    meant = choice->namespace_id;
+  }
+  for (const auto& [address, state] : shown_) {
+    if (!state) continue;
+    if (state->namespace_id == meant) {
+      foreign_.erase(address);
+      note(address, *state);
+      continue;
+    }
+    problems_[address] = fmt::format("its journal is of namespace {}, not {}",
+                                     to_hex(state->namespace_id), to_hex(meant));
+    connections_.erase(address);
+    note_foreign(address, Error(ErrorCode::kForeign, problems_[address]));
+  }
+  return ok();
 }
 
 // An address may lead to another journal of that name by now. So each node is asked for this one,
@@ -133,20 +178,24 @@ Task<void> MemberDirectory::look_at(std::string address) {
   auto connection =
       co_await NodeConnection::open(seams_, address, std::move(open), options_.read_patience);
   without_copy_.erase(address);
+  if (!is_known()) shown_.try_emplace(address);
   if (!connection) {
     problems_[address] = connection.error().text();
     if (connection.error().code() == ErrorCode::kForeign) note_foreign(address, connection.error());
     co_return;
   }
-  foreign_.erase(address);
   const auto* state = std::get_if<wire::CopyState>(&(*connection)->opened());
+  if (state == nullptr || is_known()) foreign_.erase(address);
   if (state == nullptr) {
     problems_[address] = fmt::format("no journal {} there; format it first", journal_.name);
     without_copy_.insert(address);
     co_return;
   }
   problems_[address].clear();
-  note(address, *state);
+  if (is_known())
+    note(address, *state);
+  else
+    shown_[address] = *state;
   if (opening_) connections_[address] = kj::mv(*connection);
 }
 
@@ -185,21 +234,14 @@ bool MemberDirectory::serves(const std::string& address) const {
   return problem != problems_.end() && problem->second.empty();
 }
 
-std::optional<Error> MemberDirectory::several_journals() const {
+std::optional<Error> MemberDirectory::several_lineages() const {
   for (const auto& [address, copy] : seen_) {
     const auto& [first, other] = *seen_.begin();
-    if (copy.state.namespace_id == other.state.namespace_id &&
-        copy.state.lineage == other.state.lineage)
-      continue;
-    if (copy.state.namespace_id == other.state.namespace_id)
-      return Error(
-          ErrorCode::kForeign,
-          fmt::format("journal {}: {} is of lineage {} and {} of {}; check the addresses",
-                      journal_.name, address, copy.state.lineage, first, other.state.lineage));
-    return Error(ErrorCode::kForeign,
-                 fmt::format("journal {}: {} is of namespace {} and {} of {}; check the addresses",
-                             journal_.name, address, to_hex(copy.state.namespace_id), first,
-                             to_hex(other.state.namespace_id)));
+    if (copy.state.lineage == other.state.lineage) continue;
+    return Error(
+        ErrorCode::kForeign,
+        fmt::format("journal {}: {} is of lineage {} and {} of {}; check the addresses",
+                    journal_.name, address, copy.state.lineage, first, other.state.lineage));
   }
   return std::nullopt;
 }
@@ -242,6 +284,8 @@ std::optional<Error> MemberDirectory::unfinished_move() const {
 }
 
 Error MemberDirectory::nobody_answers() const {
+  if (!is_known() && without_copy_.size() == problems_.size())
+    return {ErrorCode::kIo, "no node has a journal " + journal_.name, ErrorCause::kNoJournal};
   std::string text = fmt::format("journal {}: no majority of its members answers:", journal_.name);
   for (const auto& [address, problem] : problems_)
     text += fmt::format(" {}: {};", address, problem.empty() ? "well" : problem);

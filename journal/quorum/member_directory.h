@@ -37,9 +37,10 @@ class MemberDirectory {
   ~MemberDirectory() noexcept(false) {}
 
   // Asks the nodes at these addresses, and all members that they name, until a majority has
-  // answered. When it is known which journal is meant, an address that leads to another one of that
-  // name is passed over and reported.
-  Task<Result<void>> open(std::vector<std::string> addresses);
+  // answered. If it is not known which journal is meant, these nodes decide (protocol R125). An
+  // address that leads to another journal of that name is passed over and reported.
+  // `expected` is JournalUrl::namespace_id, for a caller that does not know the lineage.
+  Task<Result<void>> open(std::vector<std::string> addresses, Uuid expected = {});
   // The connection on which that node has just answered open(), or null. A candidate goes on with
   // it.
   kj::Own<NodeConnection> take_connection(const std::string& address);
@@ -89,11 +90,12 @@ class MemberDirectory {
   bool is_known() const { return !journal_.namespace_id.is_nil(); }
   Task<void> recall(std::vector<std::string>& addresses);
   Task<void> write_down(KnownMembers members);
-  Task<Result<void>> survey(std::vector<std::string> addresses);
+  Task<Result<void>> survey(std::vector<std::string> addresses, Uuid expected);
+  Result<void> choose_among(const std::vector<std::string>& hosts, Uuid expected);
   void note(const std::string& address, const wire::CopyState& state);
   void note_foreign(const std::string& address, const Error& refusal);
   bool writer_knows_better() const;
-  std::optional<Error> several_journals() const;
+  std::optional<Error> several_lineages() const;
   Error nobody_answers() const;
   bool all_foreign() const { return foreign_.size() == problems_.size(); }
   bool majority_seen() const;
@@ -106,6 +108,8 @@ class MemberDirectory {
   QuorumWriter* writer_ = nullptr;
   std::map<std::string, Copy> seen_;             // by address
   std::map<std::string, std::string> problems_;  // by address; empty: it answered
+  // Until open() knows the journal: the last copy that each address has shown; nullopt: none.
+  std::map<std::string, std::optional<wire::CopyState>> shown_;
   std::set<std::string> foreign_;  // addresses that lead to another journal of that name
   std::string looked_at_;          // last, by look_again()
   TxId known_committed_;

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "journal/quorum/replica_watch.h"
+
 namespace varve {
 namespace {
 
@@ -19,6 +21,11 @@ MemberTracker::MemberTracker(Seams seams, JournalUrl url, JournalIdentity known,
       journal_(std::move(known)),
       on_change_(std::move(on_change)) {
   journal_.name = given_.name;
+  keep_to(journal_.namespace_id);
+}
+
+void MemberTracker::keep_to(Uuid namespace_id) {
+  if (given_.namespace_id.is_nil()) given_.namespace_id = namespace_id;
 }
 
 void MemberTracker::track() {
@@ -43,6 +50,14 @@ JournalUrl MemberTracker::url() const {
 
 // Asks the nodes in turn, because a node that is cut off from the writer never learns of a change.
 Task<void> MemberTracker::ask_for_ever() {
+  if (given_.namespace_id.is_nil()) {
+    ReplicaWatch watch(seams_, given_, WatchFor::kLeader);
+    while (given_.namespace_id.is_nil()) {
+      co_await watch.when_news();
+      if (const ReplicaFindings found = watch.findings(); found.is_certain)
+        keep_to(found.namespace_id);
+    }
+  }
   std::size_t turn = 0;
   while (true) {
     const std::vector<std::string> hosts = url().hosts;
@@ -60,6 +75,11 @@ Task<bool> MemberTracker::ask(std::string address) {
   kj::Own<NodeConnection>& connection = connections_[address];
   const Result<wire::CopyState> state =
       co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberPatience);
+  // The first question names no journal, because the lineage is not known yet.
+  if (state && state->namespace_id != given_.namespace_id) {
+    connection = nullptr;
+    co_return false;
+  }
   if (!state || state->holed) co_return false;
   committed_ = std::max(committed_, state->committed.txid);
   journal_.namespace_id = state->namespace_id;

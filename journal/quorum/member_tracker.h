@@ -29,12 +29,14 @@ class MemberTracker {
  public:
   using OnChange = std::function<void(const NewestMembers&)>;
 
-  // `known`: the expected journal. If its namespace is nil, the first node that answers decides.
+  // `known`: the expected journal. If its namespace is nil, the nodes of `url` decide (R125).
   // `on_change` is called with each newer configuration, which may not be committed yet.
   MemberTracker(Seams seams, JournalUrl url, JournalIdentity known = {}, OnChange on_change = {});
   ~MemberTracker() noexcept(false) {}
   KJ_DISALLOW_COPY(MemberTracker);
 
+  // The journal has this namespace. Only the first choice counts, the caller's or the tracker's.
+  void keep_to(Uuid namespace_id);
   // Begins to ask the nodes, unless it does so already.
   void track();
   // Takes the members from another source, and stops asking the nodes.
@@ -44,7 +46,7 @@ class MemberTracker {
   // The highest txid that a node has reported as committed.
   TxId committed() const { return committed_; }
   // The journal's current address: the newest members, followed by the given nodes that no
-  // configuration has named, such as an alias of a member.
+  // configuration has named, such as an alias of a member. It has the namespace once that is known.
   JournalUrl url() const;
 
  private:
@@ -53,7 +55,7 @@ class MemberTracker {
   Task<bool> ask(std::string address);
 
   Seams seams_;
-  const JournalUrl given_;
+  JournalUrl given_;
   JournalIdentity journal_;
   const OnChange on_change_;
   NewestMembers newest_;

@@ -7,6 +7,8 @@
 
 #include "base/digest.h"
 #include "base/host_port.h"
+#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/journal_choice.h"
 #include "journal/quorum/log_choice.h"
 #include "journal/wire/newest_members.h"
 
@@ -79,8 +81,38 @@ void put_in_order(QuorumFindings& findings, std::vector<NodeFinding> asked) {
       findings.nodes.push_back(std::move(finding));
 }
 
-// Finds the best log of one namespace.
-void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked, Uuid namespace_id) {
+void choose_namespace(QuorumFindings& findings, const std::vector<NodeFinding>& asked) {
+  std::vector<JournalVote> votes;
+  for (const NodeFinding& node : asked) {
+    if (!node.is_in_address) continue;
+    if (node.state)
+      votes.push_back({node.address, false, node.state->namespace_id, node.state->disk,
+                       nodes_named_by(*node.state)});
+    else
+      votes.push_back({node.address, !node.error && !node.has_none});
+  }
+  const Result<JournalChoice> choice = choose_journal(votes);
+  if (!choice) findings.ambiguity = choice.error().within("journal " + findings.journal);
+  findings.namespace_id = choice ? choice->namespace_id : Uuid();
+  findings.is_certain = choice && choice->has_majority;
+}
+
+// A stranger whose members have our hosts' names cannot pass this test, because most of these names
+// lead to our nodes.
+bool most_voters_answer(const QuorumFindings& findings) {
+  const auto answers = [&findings](const Member& member) {
+    return member.role != MemberRole::kLearner &&
+           std::ranges::any_of(findings.nodes, [&member](const NodeFinding& node) {
+             return node.state && node.state->disk == member.disk;
+           });
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(findings.configuration.members, answers),
+                                majority_of(findings.configuration));
+}
+
+// Finds the best log of the journal that is meant.
+void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked) {
+  const Uuid namespace_id = findings.namespace_id;
   std::uint64_t lineage = 0;  // the newest: an operator has given up the older ones
   for (const NodeFinding& finding : asked)
     if (finding.state && finding.state->namespace_id == namespace_id)
@@ -90,8 +122,10 @@ void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked, Uuid 
     if (!finding.state) continue;
     const wire::CopyState& state = *finding.state;
     if (state.namespace_id != namespace_id) {
-      finding.problem = fmt::format("its journal is of namespace {}, not {}",
-                                    to_hex(state.namespace_id), to_hex(namespace_id));
+      finding.problem = findings.ambiguity
+                            ? findings.ambiguity->text()
+                            : fmt::format("its journal is of namespace {}, not {}",
+                                          to_hex(state.namespace_id), to_hex(namespace_id));
       finding.state.reset();
       continue;
     }
@@ -111,6 +145,12 @@ void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked, Uuid 
 }
 
 }  // namespace
+
+JournalIdentity QuorumFindings::identity() const {
+  const NodeFinding* copy = best();
+  if (copy == nullptr) return {journal, Uuid(), 0};
+  return {journal, copy->state->namespace_id, copy->state->lineage};
+}
 
 const NodeFinding* QuorumFindings::node_at(const std::string& address) const {
   const auto found = std::ranges::find_if(
@@ -132,6 +172,15 @@ const NodeFinding* QuorumFindings::best() const {
   return best;
 }
 
+Error QuorumFindings::why_no_copy() const {
+  if (ambiguity) return *ambiguity;
+  if (std::ranges::all_of(nodes, &NodeFinding::has_none))
+    return {ErrorCode::kNotFound, "no node has a journal " + journal};
+  std::string text = fmt::format("no node shows a copy of journal {}", journal);
+  for (const NodeFinding& node : nodes) text += fmt::format("; {}: {}", node.address, node.problem);
+  return {ErrorCode::kIo, std::move(text)};
+}
+
 std::vector<std::string> QuorumFindings::addresses() const {
   std::vector<std::string> all;
   for (const NodeFinding& node : nodes)
@@ -139,16 +188,17 @@ std::vector<std::string> QuorumFindings::addresses() const {
   return all;
 }
 
-QuorumFindings judge_answers(std::string journal, std::vector<NodeFinding> asked) {
+QuorumFindings judge_answers(std::string journal, std::vector<NodeFinding> asked, Uuid known) {
   QuorumFindings findings;
   findings.journal = std::move(journal);
-  const auto first =
-      std::ranges::find_if(asked, [](const NodeFinding& node) { return node.state.has_value(); });
-  const Uuid namespace_id = first == asked.end() ? Uuid() : first->state->namespace_id;
+  findings.namespace_id = known;
+  findings.is_certain = !known.is_nil();
+  if (known.is_nil()) choose_namespace(findings, asked);
   std::ranges::sort(asked, {}, &NodeFinding::address);
-  judge_logs(findings, asked, namespace_id);
+  judge_logs(findings, asked);
   put_in_order(findings, std::move(asked));
   for (NodeFinding& finding : findings.nodes) judge_member(findings, finding);
+  findings.is_certain = findings.is_certain || most_voters_answer(findings);
   return findings;
 }
 

@@ -16,6 +16,7 @@ namespace varve {
 
 struct NodeFinding {
   std::string address;
+  bool is_in_address = true;  // false: only a configuration has named the node
 
   // What the node has answered. A node with neither a state nor an error has not answered yet.
   bool answers = false;   // the node answers, whether it has a copy or not
@@ -42,23 +43,31 @@ struct NodeFinding {
 
 struct QuorumFindings {
   std::string journal;
+  Uuid namespace_id;  // of the journal that is meant; nil: that is not known
+  // No later answer can change which journal is meant, so a caller may keep it (R125).
+  bool is_certain = false;
+  std::optional<Error> ambiguity;  // why no journal is meant, although nodes have copies
   // Members in their order, then the other addresses that were asked.
   std::vector<NodeFinding> nodes;
   Configuration configuration;  // of the best log
   LogPosition end;              // of the best log: highest epoch, then highest txid
   LogPosition committed;        // the highest that any node knows of
 
+  // Without a namespace while no copy answers.
+  JournalIdentity identity() const;
   // nullptr when the node was not asked.
   const NodeFinding* node_at(const std::string& address) const;
   const Member* member(const std::string& address) const;
   // The copy that ends highest; nullptr when none answered.
   const NodeFinding* best() const;
+  // Precondition: best() is nullptr. kNotFound: each node says that it has no journal of that name.
+  Error why_no_copy() const;
   // The addresses of the members, then of every other node with a copy.
   std::vector<std::string> addresses() const;
 };
 
-// The first of `asked` that has a copy decides which namespace is meant. A node with another
+// If `known` is nil, the nodes of the address decide which namespace is meant. A node with another
 // namespace, or with an older lineage, loses its state and gets a problem.
-QuorumFindings judge_answers(std::string journal, std::vector<NodeFinding> asked);
+QuorumFindings judge_answers(std::string journal, std::vector<NodeFinding> asked, Uuid known = {});
 
 }  // namespace varve

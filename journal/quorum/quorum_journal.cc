@@ -23,7 +23,7 @@ Task<Result<kj::Own<QuorumJournal>>> QuorumJournal::open(Seams seams, JournalUrl
   identity.namespace_id = options.namespace_id;
   identity.lineage = options.lineage;
   auto journal = kj::heap<QuorumJournal>(seams, std::move(identity), std::move(options));
-  CO_TRY(co_await journal->members_.open(std::move(url.hosts)));
+  CO_TRY(co_await journal->members_.open(std::move(url.hosts), url.namespace_id));
   if (const std::optional<StoreAddress>& address = journal->options_.arbiter)
     journal->arbiter_ = std::make_shared<Arbiter>(seams, journal->members_.journal(), *address);
   co_return kj::mv(journal);

@@ -15,7 +15,7 @@ namespace varve {
 
 struct QuorumOptions {
   // Which journal of that name is meant, when the caller knows it, as by its images. Nil: the one
-  // that the members file names; without that file the one that answers.
+  // that the members file names; without that file the one that the address's nodes choose.
   Uuid namespace_id;
   std::uint64_t lineage = 0;
   CandidacyOptions candidacy;

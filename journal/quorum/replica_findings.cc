@@ -161,6 +161,7 @@ Error ReplicaFindings::lack_of_leader() const {
 Error ReplicaFindings::why_nobody_leads() const {
   if (refusal) return *refusal;
   if (no_leader) return *no_leader;
+  if (ambiguity) return *ambiguity;
   const std::size_t voters = voters_of(configuration);
   const std::size_t majority = majority_of(configuration);
   if (voters == 0)
@@ -314,6 +315,7 @@ std::optional<Error> objection_to_writing(const ReplicaFindings& findings) {
     answer.state = *node.state;
     answers.push_back(std::move(answer));
   }
+  if (findings.ambiguity) return findings.ambiguity;
   if (!findings.has_members())
     return Error(ErrorCode::kIo, "none of the nodes that were asked answers with a copy");
   if (auto objection = objection_to_home(findings.journal, findings.configuration))

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -23,13 +24,17 @@ constexpr int kRoundTrips = 2;  // the first one may meet a busy node
 }  // namespace
 
 ReplicaWatch::ReplicaWatch(Seams seams, JournalUrl url, WatchFor purpose)
-    : seams_(seams), journal_(std::move(url.name)), purpose_(purpose), began_(seams.clock.now()) {
-  for (const std::string& host : url.hosts) add(host);
+    : seams_(seams),
+      journal_(std::move(url.name)),
+      namespace_id_(url.namespace_id),
+      purpose_(purpose),
+      began_(seams.clock.now()) {
+  for (const std::string& host : url.hosts) add(host, true);
 }
 
-void ReplicaWatch::add(const std::string& address) {
+void ReplicaWatch::add(const std::string& address, bool is_in_address) {
   if (std::ranges::count(nodes_, address, &NodeFinding::address) > 0) return;
-  nodes_.push_back({.address = address});
+  nodes_.push_back({.address = address, .is_in_address = is_in_address});
   tasks_.add(ask_on(nodes_.back()));
 }
 
@@ -38,7 +43,27 @@ bool ReplicaWatch::has_heard_all() const {
 }
 
 ReplicaFindings ReplicaWatch::findings() const {
-  return find_replicas(judge_answers(journal_, std::vector(nodes_.begin(), nodes_.end())));
+  return find_replicas(judge_nodes());
+}
+
+QuorumFindings ReplicaWatch::judge_nodes() const {
+  return judge_answers(journal_, std::vector(nodes_.begin(), nodes_.end()), namespace_id_);
+}
+
+// A failure is news too, because the choice of the journal may have waited for that node.
+void ReplicaWatch::take_news() {
+  Uuid meant = namespace_id_;
+  if (meant.is_nil()) {
+    const QuorumFindings found = judge_nodes();
+    meant = found.namespace_id;
+    if (found.is_certain) namespace_id_ = meant;
+  }
+  std::vector<std::string> members;
+  for (const NodeFinding& node : nodes_)
+    if (node.state && node.state->namespace_id == meant)
+      std::ranges::move(nodes_named_by(*node.state), std::back_inserter(members));
+  for (const std::string& member : members) add(member, false);
+  news_.raise();
 }
 
 std::chrono::nanoseconds ReplicaWatch::ask_interval() const {
@@ -49,16 +74,16 @@ std::chrono::nanoseconds ReplicaWatch::ask_interval() const {
 Task<void> ReplicaWatch::ask_on(NodeFinding& node) {
   Backoff pause(seams_.random, kAskInterval, is_for_client() ? kAskIntervalMax : 4 * kAskInterval);
   while (true) {
-    NodeFinding next;
-    next.address = node.address;
+    NodeFinding next{.address = node.address, .is_in_address = node.is_in_address};
     const Error ended = co_await ask_until_it_fails(node, next);
     const bool was_heard = node.state.has_value();
     if (was_heard) pause.reset();
     node = {.address = next.address,
+            .is_in_address = next.is_in_address,
             .answers = next.answers && !was_heard,
             .has_none = next.has_none,
             .error = ended};
-    news_.raise();
+    take_news();
     co_await seams_.clock.after(pause.next());
   }
 }
@@ -88,8 +113,7 @@ Task<Error> ReplicaWatch::ask_until_it_fails(NodeFinding& node, NodeFinding& nex
       details_due = seams_.clock.now() + kDetailsInterval;
     }
     node = next;
-    for (const std::string& member : nodes_named_by(*node.state)) add(member);
-    news_.raise();
+    take_news();
     co_await seams_.clock.after(ask_interval());
   }
 }

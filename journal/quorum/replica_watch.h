@@ -29,7 +29,8 @@ enum class WatchFor : std::uint8_t {
 
 class ReplicaWatch {
  public:
-  // Asks the nodes that `url` names, and those that their configurations name.
+  // Asks the nodes that `url` names, and the members that their journal names. The watch keeps the
+  // first journal that is certain (protocol R125).
   ReplicaWatch(Seams seams, JournalUrl url, WatchFor purpose = WatchFor::kHealth);
   ~ReplicaWatch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaWatch);
@@ -42,7 +43,9 @@ class ReplicaWatch {
   ReplicaFindings findings() const;
 
  private:
-  void add(const std::string& address);
+  void add(const std::string& address, bool is_in_address);
+  QuorumFindings judge_nodes() const;
+  void take_news();
   Task<void> ask_on(NodeFinding& node);
   Task<Error> ask_until_it_fails(NodeFinding& node, NodeFinding& next);
   Task<Result<void>> ask_for_more(NodeConnection& connection, NodeFinding& next);
@@ -51,6 +54,7 @@ class ReplicaWatch {
 
   Seams seams_;
   const std::string journal_;
+  Uuid namespace_id_;  // nil: not certain yet
   const WatchFor purpose_;
   const std::chrono::nanoseconds began_;
   std::deque<NodeFinding> nodes_;

@@ -115,7 +115,12 @@ Task<Result<FoundActive>> LoopClient::wait_for_leader(nanoseconds until,
   const nanoseconds same_again = clock.now() + (tried ? pauses_->next() : nanoseconds(0));
   while (true) {
     const ReplicaFindings findings = watch->findings();
+    if (findings.is_certain) tracked_->keep_to(findings.namespace_id);
     const FoundReplica* found = findings.leader();
+    // The survey of a store shows whichever journal is there now.
+    if (found != nullptr && findings.namespace_id != tracked_->url().namespace_id)
+      co_return fail(ErrorCode::kForeign,
+                     options_.journal + " holds another journal now: open a new client");
     const nanoseconds now = clock.now();
     if (found != nullptr && (found->info.epoch != tried || now >= same_again))
       co_return FoundActive{found->info.address, found->info.epoch, found->info.applied};

@@ -15,6 +15,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "journal/lease_times.h"
+#include "journal/quorum/journal_choice.h"
 
 namespace varve {
 namespace {
@@ -29,6 +30,8 @@ constexpr std::chrono::seconds kReplicaSilenceMax{5};
 constexpr std::chrono::milliseconds kSilenceStep{500};
 constexpr std::chrono::seconds kClientHeartbeatInterval{4};
 static_assert(2 * kClientHeartbeatInterval < submit_wire::kHeartbeatsFor);
+// A new client waits this long for a silent replica before it trusts a minority of those it names.
+constexpr std::chrono::seconds kFirstAnswerIsLate{1};
 
 constexpr unsigned kWaiterShift = 56;  // the highest byte of a query's number names its waiter
 
@@ -93,8 +96,13 @@ void ReplicaConnections::match_twin(Line& line) {
 }
 
 void ReplicaConnections::add(const std::string& address, Connect connect) {
-  line_to(address, std::move(connect));
+  Line& first = line_to(address, std::move(connect));
   for (Line& line : lines_) line.given = line.given || line.address == address;
+  if (!journal_.is_nil()) return;
+  first.tasks.add(seams_.clock.after(kFirstAnswerIsLate).then([this, &first] {
+    first.is_late = true;
+    choose_among_given();
+  }));
 }
 
 void ReplicaConnections::add_self(Connect connect) {
@@ -132,7 +140,6 @@ void ReplicaConnections::relist() {
     if (std::exchange(line.is_listed_as_active, active) != active && line.problem) news_.raise();
     if (std::exchange(line.listed, listed) == listed) continue;
     line.try_again.raise();
-    learn_journal(line);
   }
   std::vector<std::string> needed;  // by address, so that twins are kept or removed together
   for (const Line& line : lines_)
@@ -143,15 +150,46 @@ void ReplicaConnections::relist() {
   if (lines_.remove_if(is_gone) > 0) news_.raise();
 }
 
-// A replica of another journal may have taken over a dead replica's address, and must get no
-// request (U8). So a line's namespace is adopted only if its replica is listed under its id, or if
-// the user has named the address and no namespace is known yet.
-void ReplicaConnections::learn_journal(const Line& line) {
-  if (!line.standing || line.standing->journal == journal_) return;
-  const bool is_listed = std::ranges::count(line.listed, line.standing->replica) > 0;
-  if (!is_listed && !(line.given && journal_.is_nil())) return;
-  journal_ = line.standing->journal;
+// --- Which journal is meant (U8) ---
+
+void ReplicaConnections::keep_to(Uuid journal) {
+  if (!journal_.is_nil() || journal.is_nil()) return;
+  journal_ = journal;
+  // The directories that came before were not trusted. Taking one may add and remove lines.
+  std::vector<std::uint64_t> connections;
+  for (const Line& line : lines_)
+    if (line.directory && is_of_journal(line)) connections.push_back(line.connection);
+  for (const std::uint64_t connection : connections) {
+    Line& line = *std::ranges::find(lines_, connection, &Line::connection);
+    hear(line, *line.directory);
+  }
   news_.raise();
+}
+
+void ReplicaConnections::set_awaits_nodes(bool awaits) {
+  awaits_nodes_ = awaits;
+  choose_among_given();
+}
+
+// A replica's directory is no evidence here, because a user may name a replica by any alias.
+void ReplicaConnections::choose_among_given() {
+  if (!journal_.is_nil() || awaits_nodes_) return;
+  std::vector<JournalVote> votes;
+  for (const Line& line : lines_) {
+    if (!line.given || std::ranges::count(votes, line.address, &JournalVote::address) > 0) continue;
+    // A replica that grants only the second purpose answers on the twin.
+    const auto answering = std::ranges::find_if(lines_, [&line](const Line& other) {
+      return other.address == line.address && other.last_answer;
+    });
+    if (answering != lines_.end())
+      votes.push_back(
+          {line.address, false, answering->last_answer->journal, answering->last_answer->replica});
+    else
+      votes.push_back({line.address, !line.problem && !line.is_late});
+  }
+  const Result<JournalChoice> choice = choose_journal(votes);
+  ambiguity_ = choice ? std::nullopt : std::optional(choice.error());
+  if (choice) keep_to(choice->namespace_id);
 }
 
 // --- What the replicas report ---
@@ -273,6 +311,7 @@ Error ReplicaConnections::why_none_serves(Purpose purpose) const {
   if (lines_.empty())
     return {ErrorCode::kBusy, "no replica is known that listens (ReplicaOptions::listen)"};
   std::string text = purpose == Purpose::kSubmit ? "no leader is reached" : "no replica answers";
+  if (journal_.is_nil() && ambiguity_) return ambiguity_->with_code(ErrorCode::kBusy).within(text);
   std::string reasons;
   bool denied = false;
   bool has_hope = false;
@@ -286,6 +325,7 @@ Error ReplicaConnections::why_none_serves(Purpose purpose) const {
     }
     const char* what = "has not answered yet";
     if (line.standing) what = is_of_journal(line) ? "is a standby" : "belongs to another journal";
+    if (line.standing && journal_.is_nil()) what = "is not known to belong to the journal yet";
     if (line.silent_for >= kSilenceMaxForQueries) what = "is silent";
     reasons += "; " + (line.problem ? line.problem->text() : line.address + " " + what);
     denied = denied || denies;
@@ -338,10 +378,11 @@ Task<void> ReplicaConnections::keep(Line& line) {
       pause = kRedialMin;
     line.problem = ended;
     line.wants_another = line.has_calls_and_watches = false;
-    line.standing.reset();
+    line.last_answer = std::exchange(line.standing, std::nullopt);
     line.directory.reset();
     line.silent_for = std::chrono::nanoseconds(0);
     line.channel = nullptr;
+    if (line.given) choose_among_given();  // which could remove any other line, and so this task
     news_.raise();
     co_await line.try_again.wait().exclusiveJoin(seams_.clock.after(pause));
     // An idle client needs only one connection, so it does not reconnect while another replica
@@ -443,12 +484,13 @@ void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing)
   if (is_first || line.standing->reign != standing.reign) news_.raise();
   line.standing = standing;
   line.problem.reset();
-  learn_journal(line);
   if (!is_first) return;
+  line.last_answer = standing;
   line.serves_one_purpose = !line.directory || !line.directory->serves_both;
   if (!line.serves_one_purpose && line.purpose == Purpose::kQuery)
     submit_wire::send(*line.channel, submit_wire::Hello{submitter_});
   match_twin(line);
+  choose_among_given();
   if (line.directory) hear(line, *line.directory);
 }
 

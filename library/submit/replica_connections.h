@@ -57,8 +57,8 @@ class ReplicaConnections {
     bool repeats_watches = false;  // only answering() sets it
   };
 
-  // `journal` is the namespace of the journal. If it is nil, the namespace is taken from the first
-  // replica to answer that the journal or the user has named.
+  // `journal` is the namespace of the journal. If it is nil, keep_to() sets the namespace, or the
+  // replicas that the user has named decide. It never changes afterwards (U8).
   ReplicaConnections(Seams seams, Uuid journal)
       : seams_(seams), journal_(journal), submitter_(seams.random.uuid()) {}
   ~ReplicaConnections() noexcept(false) {}
@@ -88,6 +88,13 @@ class ReplicaConnections {
   // Sets the replicas that the journal names now. The list counts until the next directory arrives.
   // A replica that no list names any more is forgotten once its connection has failed.
   void set_listed(const std::vector<wire::ReplicaInfo>& replicas);
+
+  // Has no effect once the namespace is known.
+  void keep_to(Uuid journal);
+  Uuid journal() const { return journal_; }  // nil: not known yet
+  // While this is set, the replicas that the user has named do not decide the namespace, because
+  // the journal's nodes will.
+  void set_awaits_nodes(bool awaits);
 
   // No connected replica can answer a query. A balancer's address is dialled again (U17).
   void try_other_replicas();
@@ -144,6 +151,9 @@ class ReplicaConnections {
     Purpose purpose = Purpose::kSubmit;  // the one that its greeting names
     bool has_twin = false;               // another line to this replica has the other purpose
     bool given = false;
+    // Its vote on the journal: the answer on the last connection, even if that has ended.
+    std::optional<submit_wire::Standing> last_answer;
+    bool is_late = false;  // the choice of the journal waits no longer for its first answer
     bool is_self = false;
     std::vector<Uuid> listed;  // the replicas that the journal has at this address
     bool is_listed_as_active = false;
@@ -168,7 +178,7 @@ class ReplicaConnections {
   Line& add_line(const std::string& address, Connect connect, Purpose purpose);
   void match_twin(Line& line);
   void relist();
-  void learn_journal(const Line& line);
+  void choose_among_given();
   bool is_of_journal(const Line& line) const {
     return line.standing && line.standing->journal == journal_;
   }
@@ -186,6 +196,8 @@ class ReplicaConnections {
 
   Seams seams_;
   Uuid journal_;
+  bool awaits_nodes_ = false;
+  std::optional<Error> ambiguity_;  // why the named replicas have not decided the namespace
   const Uuid submitter_;
   std::vector<Purpose> purposes_;  // in the order of use_for()
   std::array<std::optional<std::chrono::nanoseconds>, kWaiters> waits_since_;

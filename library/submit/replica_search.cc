@@ -27,6 +27,7 @@ std::vector<wire::ReplicaInfo> replicas_in(const ReplicaFindings& findings) {
 ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines)
     : seams_(seams), journal_(seams, std::move(journal)), lines_(lines) {
   lines.explain = [this] { return problem_; };
+  lines.set_awaits_nodes(true);
   tasks_.add(run());
 }
 
@@ -46,6 +47,7 @@ bool ReplicaSearch::is_needed() const {
 // Keeps the list of journal nodes current, because the client must know the new members before the
 // last old one is gone (R78). The nodes are polled only if no directory names them.
 void ReplicaSearch::follow_members() {
+  journal_.keep_to(lines_.journal());
   if (std::vector<std::string> nodes = lines_.nodes(); !nodes.empty())
     journal_.take(std::move(nodes));
   else if (!lines_.knowledge().awaits_first_answer)
@@ -54,10 +56,8 @@ void ReplicaSearch::follow_members() {
 
 Task<void> ReplicaSearch::run() {
   Backoff pauses(seams_.random, kSearchLook, kSearchPauseMax);
-  for (bool is_first = true;; is_first = false) {
-    kj::Promise<void> asking =
-        is_first && journal_.url().hosts.size() > 1 ? ask_one_node_first() : ask_journal();
-    co_await kj::mv(asking);
+  while (true) {
+    co_await ask_journal();
     const std::chrono::nanoseconds ended = seams_.clock.now();
     const std::chrono::nanoseconds next_at = ended + pauses.next();
     do {
@@ -75,20 +75,7 @@ Task<void> ReplicaSearch::run() {
   }
 }
 
-// Each node knows the replicas, and each question costs a handshake.
-Task<void> ReplicaSearch::ask_one_node_first() {
-  JournalUrl url = journal_.url();
-  url.hosts = std::vector(1, url.hosts[seams_.random.next() % url.hosts.size()]);
-  kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, url, SurveyProof::kNotNeeded);
-  co_await survey->when_news().exclusiveJoin(seams_.clock.after(kAnswerIsLate));
-  const std::vector<wire::ReplicaInfo> replicas = replicas_in(survey->findings());
-  survey = nullptr;
-  if (std::ranges::count(replicas, wire::ReplicaRole::kActive, &wire::ReplicaInfo::role) == 0)
-    co_await ask_journal();
-  else
-    lines_.set_listed(replicas);
-}
-
+// The replicas of a journal that is not certain get no connection (U8).
 Task<void> ReplicaSearch::ask_journal() {
   const JournalUrl url = journal_.url();
   kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, url, SurveyProof::kNotNeeded);
@@ -96,11 +83,17 @@ Task<void> ReplicaSearch::ask_journal() {
     co_await survey->when_news();
     const ReplicaFindings findings = survey->findings();
     problem_ = findings.leader() == nullptr ? findings.why_nobody_leads().text() : "";
-    lines_.set_listed(replicas_in(findings));
+    if (findings.is_certain) {
+      lines_.set_listed(replicas_in(findings));
+      lines_.keep_to(findings.namespace_id);
+    }
     if (findings.refusal && findings.refusal->code() == ErrorCode::kPermission)
       lines_.set_refusal(*findings.refusal);
-    if (survey->has_heard_all()) follow_members();
-  } while (!survey->has_heard_all() || is_needed());
+    if (!survey->has_heard_all()) continue;
+    // A client that reaches no node can still use the replicas that its user has named.
+    lines_.set_awaits_nodes(findings.ambiguity || !findings.namespace_id.is_nil());
+    follow_members();
+  } while (survey->has_heard_all() ? is_needed() : !lines_.knowledge().hears_leader);
 }
 
 }  // namespace varve

@@ -29,7 +29,6 @@ class ReplicaSearch {
 
  private:
   Task<void> run();
-  Task<void> ask_one_node_first();
   Task<void> ask_journal();
   bool is_needed() const;
   void follow_members();

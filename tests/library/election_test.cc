@@ -117,7 +117,7 @@ TEST_F(ElectionTest, standbys_leave_a_node_that_falls_silent_within_half_a_secon
 
 TEST_F(ElectionTest, R46_a_writer_frames_no_level_that_it_does_not_know) {
   start_all();
-  const auto raised = world().wait(raise_level(cluster_.client(4), SimCluster::kJournal,
+  const auto raised = world().wait(raise_level(cluster_.client(4), {SimCluster::kJournal},
                                                SimCluster::address_of(1), newest_level() + 1));
   ASSERT_FALSE(raised);
   EXPECT_THAT(raised.error().text(), HasSubstr("cannot be raised"));
@@ -171,7 +171,7 @@ TEST_F(ElectionTest, R51_in_a_pause_nobody_takes_over_who_was_not_told_to) {
   leader->kill();
   EXPECT_EQ(next_after(leader, seconds(5)), nullptr);
   SimReplica* next = replicas_[0].get() == leader ? replicas_[1].get() : replicas_[0].get();
-  const auto told = world().wait(transfer_reign(operators, SimCluster::kJournal,
+  const auto told = world().wait(transfer_reign(operators, {SimCluster::kJournal},
                                                 SimCluster::address_of(1), next->election.name));
   ASSERT_TRUE(told) << told.error().text();
   EXPECT_TRUE(next->leads());

@@ -77,7 +77,7 @@ class HostsWithReplicas {
     start_replica(host);
   }
   Result<void> set_the_lease(std::chrono::milliseconds lease) {
-    return world().wait(set_lease(cluster_.client(hosts() + 1), SimCluster::kJournal,
+    return world().wait(set_lease(cluster_.client(hosts() + 1), {SimCluster::kJournal},
                                   SimCluster::address_of(leader()), lease));
   }
 

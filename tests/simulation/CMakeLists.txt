@@ -98,6 +98,7 @@ if(TARGET varve)
     simulate/losses.cc
     simulate/main.cc
     simulate/node_trials.cc
+    simulate/other_cluster.cc
     simulate/plan.cc
     simulate/process.cc
     simulate/program.cc

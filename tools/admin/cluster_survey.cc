@@ -82,7 +82,7 @@ Task<void> ClusterSurvey::have_record_committed() {
     // A record that cannot be committed would only end the leader's term.
     if (!ways.empty() && !found.redundancy().why_it_stops()) {
       const Result<void> done =
-          co_await commit_test_record(seams_, journal_.name, ways[attempt % ways.size()],
+          co_await commit_test_record(seams_, found.identity(), ways[attempt % ways.size()],
                                       found.configuration.pause_seconds > 0, kTestRecordAnswer);
       if (done) co_return;
       if (const ErrorCode code = done.error().code();

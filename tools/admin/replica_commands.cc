@@ -155,7 +155,6 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
         "replica starts");
     co_return;
   }
-  const std::string name = journal.name;
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (!watch->has_heard_all()) co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
@@ -178,7 +177,8 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
     for (const std::string& line : unable) console.note(line);
     co_return;
   }
-  const Result<void> done = co_await set_lease(console.seams(), name, leader->node, lease);
+  const Result<void> done =
+      co_await set_lease(console.seams(), findings.identity(), leader->node, lease);
   if (!done) {
     console.problem(done.error());
     co_return;
@@ -210,7 +210,6 @@ Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
 
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) {
   const bool has_level = kind_of(journal).traits().has_nodes;
-  const std::string name = journal.name;
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (!watch->has_heard_all()) co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
@@ -257,7 +256,8 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     for (const std::string& line : unable) console.note(line);
     co_return;
   }
-  const Result<void> done = co_await raise_level(console.seams(), name, leader->node, level);
+  const Result<void> done =
+      co_await raise_level(console.seams(), findings.identity(), leader->node, level);
   if (!done)
     console.problem(done.error());
   else

@@ -89,9 +89,11 @@ class SkipRun {
   // because it leads only after it has read the skip (R87).
   Task<void> make_commit_durable() {
     const std::vector<std::string> nodes = member_addresses(opened_.journal->configuration());
+    const JournalIdentity journal{url_.name, opened_.journal->namespace_id(),
+                                  opened_.journal->lineage()};
     for (const std::string& node : nodes) {
       const Result<void> committed =
-          co_await commit_test_record(console_.seams(), url_.name, node, true, kWriterPatience);
+          co_await commit_test_record(console_.seams(), journal, node, true, kWriterPatience);
       if (committed) co_return;
     }
     console_.note("if all nodes restart before a replica leads, run this command again");

@@ -129,13 +129,7 @@ Task<Result<JournalEnding>> ending_of_quorum(Seams seams, JournalUrl url,
   JournalEnding ending;
   ending.quorum = co_await survey_quorum(seams, url, timeout);
   const QuorumFindings& found = ending.quorum;
-  if (found.best() == nullptr) {
-    const auto silent = std::ranges::find(found.nodes, false, &NodeFinding::has_none);
-    if (silent == found.nodes.end())
-      co_return fail(ErrorCode::kNotFound, "no node has a journal " + url.name);
-    co_return fail(ErrorCode::kIo, fmt::format("no node shows a copy of journal {}; {}: {}",
-                                               url.name, silent->address, silent->problem));
-  }
+  if (found.best() == nullptr) co_return fail(found.why_no_copy());
   if (std::ranges::none_of(found.nodes, [](const NodeFinding& n) { return n.member && n.state; }))
     co_return is_only_a_copy("journal " + url.name);
   if (gone_to(found.configuration)) {
@@ -239,10 +233,11 @@ Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferO
                                           WorkWatcher& watcher) {
   // The nodes then tell running replicas that a writer lives, so these start no election.
   options.quorum.writer.replication.sign_interval = kSignInterval;
-  const Move move{seams, url, url, options, watcher};
   for (int attempt = 1;; ++attempt) {
     CO_ASSIGN_OR_RETURN(const JournalEnding ending, co_await look_at_ending(seams, url, options));
     if (!needs_a_writer(ending)) co_return ending;
+    url.namespace_id = ending.namespace_id;
+    const Move move{seams, url, url, options, watcher};
     if (!ending.quorum.nodes.empty() && lacks_a_majority_of_copies(ending.quorum))
       co_return fail(
           ErrorCode::kNotFound,

@@ -65,13 +65,22 @@ TEST(ReplicaFindingsTest, what_a_replica_said_last_counts) {
 TEST(ReplicaFindingsTest, a_node_with_another_journal_of_the_name_is_left_out) {
   using enum wire::ReplicaRole;
   const ReplicaFindings findings =
+      findings_from({said_by(1, {replica(2, kActive, 9)}, kForeign),
+                     said_by(2, {replica(1, kActive, 7)}), said_by(3, {})});
+  ASSERT_EQ(findings.replicas.size(), 1u);
+  EXPECT_EQ(findings.answering, 2u);
+  EXPECT_EQ(findings.leader()->info.name, "rm1");
+  EXPECT_THAT(findings.problems, ElementsAre(HasSubstr("n1: its journal is of")));
+}
+
+TEST(ReplicaFindingsTest, two_journals_without_a_majority_are_both_left_out) {
+  using enum wire::ReplicaRole;
+  const ReplicaFindings findings =
       findings_from({said_by(1, {replica(1, kActive, 7)}),
                      said_by(2, {replica(2, kActive, 9)}, kForeign),
                      {.address = "n3", .error = Error(ErrorCode::kClosed, "n3: away")}});
-  ASSERT_EQ(findings.replicas.size(), 1u);
-  EXPECT_EQ(findings.answering, 1u);
-  EXPECT_EQ(findings.leader(), nullptr) << "there is no majority";
-  EXPECT_THAT(findings.problems, ElementsAre(HasSubstr("n2: its journal is of"), "n3: away"));
+  EXPECT_EQ(findings.replicas.size(), 0u);
+  EXPECT_EQ(findings.why_nobody_leads().code(), ErrorCode::kForeign);
 }
 
 TEST(ReplicaFindingsTest, a_node_of_an_older_lineage_is_left_out_with_its_replicas) {

@@ -100,6 +100,9 @@ bool apply_slowly(Stage& stage);
 // wrong_address.cc
 bool start_at_a_wrong_address(Stage& stage);
 
+// other_cluster.cc
+bool lead_a_name_to_another_cluster(Stage& stage);
+
 // checkers.cc
 void check_each_tick(Stage& stage);
 void check_each_step(Stage& stage);

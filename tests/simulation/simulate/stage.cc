@@ -392,7 +392,8 @@ Task<Result<KnownAddresses::Addresses>> Stage::look_up(Clock& clock, std::string
   co_await clock.after(name_server.delay + 100us).exclusiveJoin(name_server.mended.wait());
   if (!name_server.answers) co_return fail(ErrorCode::kIo, "the name server does not answer");
   KnownAddresses::Addresses addresses;
-  addresses.push_back(std::move(name));
+  const auto astray = name_server.astray.find(name);
+  addresses.push_back(astray == name_server.astray.end() ? name : astray->second);
   co_return addresses;
 }
 

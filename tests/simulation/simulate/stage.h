@@ -153,6 +153,7 @@ class Stage {
     bool answers = true;
     Time delay{0};
     Signal mended;
+    std::map<std::string, std::string> astray;  // the machine to which a name leads by mistake
   } name_server;
   bool journal_is_coming = false;  // replicas that start now wait for a restore or a move
   bool writes = true;              // the small transactions of the ticks
