@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/loopback.h"
+
 namespace varve {
 
 namespace {
@@ -33,11 +35,7 @@ bool is_host_name(std::string_view host) {
 }  // namespace
 
 bool HostPort::is_loopback() const {
-  if (is_ipv4(host)) return host.starts_with("127.");
-  in6_addr address{};
-  if (::inet_pton(AF_INET6, host.c_str(), &address) == 1) return IN6_IS_ADDR_LOOPBACK(&address);
-  const std::string name = plain_host_name(host);
-  return name == "localhost" || name.ends_with(".localhost");
+  return is_loopback_host(host);
 }
 
 bool HostPort::is_ip_address() const {

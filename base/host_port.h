@@ -29,5 +29,7 @@ bool is_same_address(std::string_view a, std::string_view b);
 
 // In a list of names, "below:example.com" stands for all names that end with ".example.com".
 inline constexpr char kBelow[] = "below:";
+// "status:billing" gives billing only a node's status, which a client needs to find the replicas.
+inline constexpr char kStatusOnly[] = "status:";
 
 }  // namespace varve

@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <kj/debug.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <climits>
@@ -96,6 +98,14 @@ Result<kj::Own<Listener>> RealIoThreads::listen_on(unsigned thread, const std::s
         });
   }));
   return listener;
+}
+
+bool RealIoThreads::is_certified_for(unsigned thread, std::string_view host) const {
+  const SSL_CTX* context = threads_.at(thread)->credentials.context.get();
+  // OpenSSL takes a name that begins with a dot for all names below it.
+  return context != nullptr && !host.empty() && !host.starts_with('.') &&
+         ::X509_check_host(::SSL_CTX_get0_certificate(context), host.data(), host.size(), 0,
+                           nullptr) == 1;
 }
 
 // A stream belongs to its event loop, so only a copy of its descriptor moves.

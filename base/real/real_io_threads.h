@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "base/io_threads.h"
@@ -37,6 +38,9 @@ class RealIoThreads final : public IoThreads {
 
   // For a thread that is none of these. The listener belongs to `thread`, and must end there.
   Result<kj::Own<Listener>> listen_on(unsigned thread, const std::string& address);
+
+  // For the named thread. True: the replica has a certificate that clients accept for this host.
+  bool is_certified_for(unsigned thread, std::string_view host) const;
 
   LoopThread& loop_of(unsigned thread) { return thread == kLoop ? loop_ : *threads_[thread]->own; }
 

@@ -37,7 +37,8 @@ struct EmbeddedNodeOptions {
   std::vector<std::string> writers;
   std::vector<std::string> readers;
   std::vector<std::string> admins;
-  // Without certificates the node listens on loopback addresses only, unless this is set.
+  // Without certificates the node listens on loopback addresses only, and serves only its own user
+  // and root, unless this is set.
   bool allow_insecure = false;
 
   std::uint64_t segment_bytes_max = 64ull << 20;   // 64 KiB .. 16 GiB; preallocated

@@ -115,7 +115,8 @@ struct ReplicaOptions {
   std::string listen;
   // With certificates only these names may submit. The replicas that forward must be among them.
   std::vector<std::string> writers;
-  // Without certificates it listens on loopback addresses only, unless this is set.
+  // Without certificates it listens on loopback addresses only, and serves only its own user and
+  // root, unless this is set.
   bool allow_insecure = false;
   // 4 .. 65,536. Each client and each replica takes one, and clients get three quarters. The start
   // raises the process's soft limit of open files for them; the hard limit may permit fewer. Child

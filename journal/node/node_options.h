@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/network.h"
+#include "base/peer_address.h"
 #include "editlog/recovery/local_log_options.h"
 #include "journal/node/append_session.h"
 #include "journal/node/copy/node_status.h"
@@ -36,6 +37,7 @@ struct NodeOptions {
   std::function<PeerRights(const PeerIdentity*)> rights = [](const PeerIdentity*) {
     return PeerRights();
   };
+  UserCheck check_user = nullptr;  // null: the peer's user does not matter
   // The status as text, for `varve journal status`.
   std::function<std::string(const NodeStatus&)> render_status = [](const NodeStatus&) {
     return std::string("{}");

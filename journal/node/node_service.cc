@@ -126,16 +126,19 @@ Task<void> NodeService::accept_all() {
 bool NodeService::admit(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
   const PeerIdentity* identity = accepted.identity.get();
-  const PeerRights rights = options_.rights(identity);
+  Result<void> user = options_.check_user == nullptr ? ok() : options_.check_user(*accepted.stream);
+  if (!user && user.error().code() == ErrorCode::kClosed) return true;
+  const PeerRights rights = user ? options_.rights(identity) : PeerRights{false, false, false, ""};
   const std::string member = identity == nullptr || rights.write ? "" : member_name(*identity);
   Standing standing = Standing::kStranger;
   if (rights.any()) standing = Standing::kReader;
   if (rights.write || !member.empty()) standing = Standing::kNeeded;
   std::string peer = rights.name.empty() ? member : rights.name;
-  if (identity == nullptr) peer = address_of_peer(*accepted.stream);
+  // A refused user must not use up the share of the address that the node's own user has too.
+  if (identity == nullptr && user) peer = address_of_peer(*accepted.stream);
   std::string label = peer_label(accepted, rights.name);
-  const auto grant =
-      std::make_shared<Grant>(Grant{kj::mv(accepted.identity), rights, "", std::move(label)});
+  const auto grant = std::make_shared<Grant>(
+      Grant{kj::mv(accepted.identity), rights, "", std::move(label), "", std::move(user)});
   kj::Own<kj::AsyncIoStream> stream = limits_.admit(
       kj::mv(accepted.stream), std::move(peer), standing, [this, grant] { return holds(*grant); });
   if (stream.get() == nullptr) return false;
@@ -200,6 +203,7 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
   // Rights come before all else. A client asks like this whether it may write, before it begins a
   // long work; and a peer without rights does not learn which journals are here.
   if (auto refused = objection(rights, *open)) {
+    if (!grant->user) refused = wire::Refusal::of(grant->user.error());
     if (!rights.any()) ++refused_connections_;
     refusals_.note(seams_.clock.now(), grant->label, refused->text);
     co_await refuse(kj::mv(channel), *std::move(refused));

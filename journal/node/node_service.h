@@ -55,6 +55,7 @@ class NodeService {
     std::string member_of;  // the journal that it may read only as a member; empty: none
     std::string label;      // for the log
     std::string journal{};  // that the connection has named
+    Result<void> user{};    // the error refuses the peer's user
   };
   using SharedGrant = std::shared_ptr<Grant>;
 

@@ -18,6 +18,11 @@ bool is_found(const std::string* name, std::string& known_by) {
   return name != nullptr;
 }
 
+// A certificate with such a name must not match the entry that has the same text.
+bool has_prefix(const std::string& name) {
+  return name.starts_with(kBelow) || name.starts_with(kStatusOnly);
+}
+
 }  // namespace
 
 PeerList::PeerList(std::vector<std::string> entries) : entries_(std::move(entries)) {
@@ -28,7 +33,7 @@ PeerList::PeerList(std::vector<std::string> entries) : entries_(std::move(entrie
 const std::string* PeerList::find(const std::vector<std::string>& names) const {
   std::size_t first = entries_.size();
   for (const std::string& name : names)
-    if (const auto found = places_.find(name); found != places_.end() && !name.starts_with(kBelow))
+    if (const auto found = places_.find(name); found != places_.end() && !has_prefix(name))
       first = std::min(first, found->second);
   return first == entries_.size() ? nullptr : &entries_[first];
 }
@@ -36,6 +41,12 @@ const std::string* PeerList::find(const std::vector<std::string>& names) const {
 const std::string* PeerList::find_below(const std::vector<std::string>& names) const {
   for (const std::string& name : names)
     if (domain_of(name) != nullptr) return &name;
+  return nullptr;
+}
+
+const std::string* PeerList::find_status(const std::vector<std::string>& names) const {
+  for (const std::string& name : names)
+    if (places_.contains(kStatusOnly + name)) return &name;
   return nullptr;
 }
 
@@ -57,6 +68,8 @@ PeerRights PeerRoles::of(const PeerIdentity* peer) const {
   rights.admin = is_found(admins.find(names), rights.name);
   for (const PeerList* list : {&writers, &readers, &admins})
     rights.status = rights.status || is_found(list->find_below(names), rights.name);
+  for (const PeerList* list : {&writers, &readers, &admins})
+    rights.status = rights.status || is_found(list->find_status(names), rights.name);
   return rights;
 }
 

@@ -8,12 +8,14 @@
 #include <vector>
 
 #include "base/network.h"
+#include "base/peer_address.h"
 #include "journal/node/peer_rights.h"
 #include "varve/log_sink.h"
 
 namespace varve {
 
-// Its entries are names, or "below:DOMAIN". A look-up costs the same for a list of any length.
+// Its entries are names, "below:DOMAIN" or "status:NAME". A look-up costs the same for a list of
+// any length.
 class PeerList {
  public:
   PeerList() = default;
@@ -25,6 +27,8 @@ class PeerList {
   const std::string* find(const std::vector<std::string>& names) const;
   // The first of these names that is below a listed domain.
   const std::string* find_below(const std::vector<std::string>& names) const;
+  // The first of these names that has an entry "status:NAME".
+  const std::string* find_status(const std::vector<std::string>& names) const;
   // The entry of the nearest listed domain above this name; null: there is none.
   const std::string* domain_of(const std::string& name) const;
 
@@ -40,10 +44,11 @@ struct PeerRoles {
   PeerList admins;
   // At a replica: the names that may read the log at the nodes, as far as this process knows them.
   PeerList log_readers{};
+  UserCheck check_user = nullptr;  // at a replica; null: the peer's user does not matter
   bool operator==(const PeerRoles&) const = default;
 
   // `peer` is null for a connection without a certificate. It may do everything when the node asks
-  // for no certificates, and nothing when it does. At a node a domain gives only `status`.
+  // for no certificates, and nothing when it does. A domain gives only `status`.
   PeerRights of(const PeerIdentity* peer) const;
   // The same at a replica, where a domain gives the right of its list. Programs store the client's
   // name, so this order must stay: the first entry of `writers` that the certificate has, or else

@@ -12,6 +12,7 @@
 #include "base/real/descriptors.h"
 #include "base/real/host_name.h"
 #include "base/real/loop_thread.h"
+#include "base/real/peer_user.h"
 #include "base/result.h"
 #include "journal/health/completed_status.h"
 #include "journal/health/member_watch.h"
@@ -61,6 +62,7 @@ NodeOptions node_options(const EmbeddedNodeOptions& o, const NodeHost& host) {
   options.directory = o.directory;
   options.listen = o.listen;
   options.version = host.version;
+  options.check_user = user_check_of_port(o.tls.any(), o.allow_insecure);
   options.log.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
   options.log.prepared_segments = o.prepared_segments;
   options.log.disk_reserve_bytes = o.disk_reserve_bytes;

@@ -162,7 +162,8 @@ void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string
   put("calls", counts.calls, "Calls that this replica was asked to answer.");
   put("watches", counts.watches, "Requests for the next answer of a watched query.");
   put("refused_connections", counts.refused_connections,
-      "Connections at replica.listen that failed in the handshake, or found no room.");
+      "Connections at replica.listen that failed in the handshake, came from a refused user, or "
+      "found no room.");
   const std::scoped_lock lock(mutex_);
   request_metrics_ = out.text() + more;
 }

@@ -9,6 +9,7 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/real/host_name.h"
+#include "base/real/peer_user.h"
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
@@ -144,7 +145,12 @@ Result<void> check_replica_options(const Options& options, const ReplicaOptions&
 }
 
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles) {
-  return {.roles = {options.tls.any(), roles.writers, roles.readers, {}},
+  return {.roles = {options.tls.any(),
+                    roles.writers,
+                    roles.readers,
+                    {},
+                    {},
+                    user_check_of_port(options.tls.any(), roles.allow_insecure)},
           .connections_max = roles.connections_max,
           .queue = queue_options(options),
           .forward = roles.forward,

@@ -18,6 +18,8 @@
 
 #include "base/host_port.h"
 #include "base/real/descriptors.h"
+#include "base/real/host_name.h"
+#include "base/real/peer_user.h"
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "fsimage/image_names.h"
@@ -227,11 +229,22 @@ class WholeService final : public Service {
     });
     const std::scoped_lock lock(naming_);
     ASSIGN_OR_RETURN(
-        api_, ApiServer::start({options_.api, options_.replica.connections_max, options_.engine.log,
-                                &with_http_, options_.replica.answer_bytes_max, std::move(schemas)},
-                               replica_->io_threads(), replica_->entries(), replica_roles()));
+        api_, ApiServer::start(
+                  {options_.api, options_.replica.connections_max, options_.engine.log, &with_http_,
+                   options_.replica.answer_bytes_max, std::move(schemas), hosts_of_api()},
+                  replica_->io_threads(), replica_->entries(), replica_roles()));
     api_port_ = api_->port();
     return ok();
+  }
+
+  PageHosts hosts_of_api() const {
+    std::vector<std::string> names = options_.http_hosts;
+    names.push_back(host_name());
+    for (const std::string& address :
+         {options_.api, options_.replica.listen, options_.replica.address})
+      if (const std::optional<HostPort> parsed = parse_host_port(address))
+        names.push_back(parsed->host);
+    return PageHosts(std::move(names));
   }
 
   // Precondition: naming_ is held.
@@ -240,7 +253,13 @@ class WholeService final : public Service {
     const ServiceNames& of_node = options_.node ? names_ : names_of_file_;
     std::vector<std::string> log_readers = of_node.node_readers;
     log_readers.insert(log_readers.end(), of_node.node_writers.begin(), of_node.node_writers.end());
-    return {options_.engine.tls.any(), names_.writers, names_.readers, {}, std::move(log_readers)};
+    const bool has_tls = options_.engine.tls.any();
+    return {has_tls,
+            names_.writers,
+            names_.readers,
+            {},
+            std::move(log_readers),
+            user_check_of_port(has_tls, options_.replica.allow_insecure)};
   }
 
   Result<void> open_node() {

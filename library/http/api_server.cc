@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/signal.h"
@@ -77,6 +78,7 @@ class ApiServer::OnThread final : public IoPort::Part {
  public:
   OnThread(ApiServer& server, const std::shared_ptr<IoLink>& link, PeerRoles roles)
       : options_(server.options_),
+        threads_(server.threads_),
         all_(*server.shared_),
         thread_(link->thread()),
         clock_(link->clock()),
@@ -99,6 +101,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     bool is_admitted = true;
     std::atomic<bool> is_busy = false;  // the replica has its request
     bool is_sending = false;
+    std::optional<std::string> allowed_host;  // of an earlier request
     // For the next request, or for the end of a response.
     std::chrono::nanoseconds deadline = std::chrono::nanoseconds::max();
   };
@@ -113,15 +116,18 @@ class ApiServer::OnThread final : public IoPort::Part {
   Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
     Connection peer(accepted, roles_, clock_, all_.logs);
+    if (peer.has_left()) co_return;
     {
       const std::scoped_lock lock(all_.logging);
       all_.ambiguous_names.check(roles_, peer.identity(), options_.log);
     }
     const Standing of_others = peer.rights().read ? Standing::kReader : Standing::kStranger;
-    kj::Own<kj::AsyncIoStream> admitted = limits_.admit(
-        kj::mv(accepted.stream), peer.rights().name,
-        peer.rights().write ? Standing::kNeeded : of_others,
-        [&peer] { return peer.keeps_rights(); }, &peer.is_busy, thread_);
+    kj::Own<kj::AsyncIoStream> admitted;
+    if (peer.user())
+      admitted = limits_.admit(
+          kj::mv(accepted.stream), peer.rights().name,
+          peer.rights().write ? Standing::kNeeded : of_others,
+          [&peer] { return peer.keeps_rights(); }, &peer.is_busy, thread_);
     peer.is_admitted = admitted.get() != nullptr;
     if (!peer.is_admitted) {
       note_refusal(peer);
@@ -140,6 +146,7 @@ class ApiServer::OnThread final : public IoPort::Part {
   void note_refusal(const Connection& peer) {
     if (peer.rights().write) shared_.load.turn_away();
     ++all_.refused_connections;
+    if (!peer.user()) return peer.note_refusal(peer.user().error().text());
     peer.note_refusal(fmt::format("{} of {} connections for HTTP are open (connections_max)",
                                   limits_.open(), limits_.most()));
   }
@@ -208,15 +215,31 @@ class ApiServer::OnThread final : public IoPort::Part {
     co_return !stream.is_at_end();
   }
 
+  // Against DNS rebinding, as PageHosts says. A browser always names the host.
+  bool allows_host(Connection& peer, const std::optional<std::string>& host) const {
+    if (!host || host == peer.allowed_host) return true;
+    if (!options_.hosts.allow(*host) &&
+        !threads_.is_certified_for(thread_, plain_host_name(host->substr(0, host->rfind(':')))))
+      return false;
+    peer.allowed_host = host;
+    return true;
+  }
+
   // The response that does not depend on the body, if there is one.
-  std::optional<ApiResponse> answer_to_head(const Connection& peer, ApiRoute route,
-                                            const HttpHead& head, bool is_numbered) {
+  std::optional<ApiResponse> answer_to_head(Connection& peer, ApiRoute route, const HttpHead& head,
+                                            bool is_numbered) {
+    if (!peer.user()) return unread_request(peer.user().error(), is_numbered);
     if (!peer.is_admitted)
       return unread_request(
           {ErrorCode::kBusy,
            fmt::format(
                "too many connections: the limit is {}, and three quarters of that for one name",
                limits_.most())},
+          is_numbered);
+    if (!allows_host(peer, head.host))
+      return unread_request(
+          {ErrorCode::kPermission,
+           "Host: this host name is not allowed; http_names in the configuration adds names"},
           is_numbered);
     if (route == ApiRoute::kUnknown)
       return api_error({ErrorCode::kNotFound,
@@ -351,6 +374,7 @@ class ApiServer::OnThread final : public IoPort::Part {
   }
 
   const Options& options_;
+  const RealIoThreads& threads_;
   Shared& all_;
   const unsigned thread_;
   Clock& clock_;
@@ -439,7 +463,8 @@ std::string ApiServer::metrics() const {
                count);
   }
   out.family("varve_replica_http_refused_connections_total", "counter",
-             "Connections at replica.api that failed in the handshake, or found no room.");
+             "Connections at replica.api that failed in the handshake, came from a refused user, "
+             "or found no room.");
   out.sample({}, shared_->refused_connections.load());
   return out.text();
 }

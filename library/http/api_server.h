@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/real/real_io_threads.h"
+#include "journal/health/page_hosts.h"
 #include "journal/node/peer_roles.h"
 #include "library/http/api_requests.h"
 #include "library/port/port_load.h"
@@ -26,6 +27,7 @@ class ApiServer {
     SharedWithHttp* shared = nullptr;  // must be set, and outlives the server
     std::uint64_t answer_bytes_max = 0;
     std::array<SchemaInfo, 3> schemas{};  // see ApiCodec
+    PageHosts hosts{};                    // beside the names in the replica's certificate
   };
 
   // kIo: the address cannot be bound.

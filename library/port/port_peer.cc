@@ -1,7 +1,9 @@
 #include "library/port/port_peer.h"
-#include "base/confidential.h"
 
 #include <utility>
+
+#include "base/confidential.h"
+#include "base/result.h"
 
 namespace varve {
 
@@ -9,7 +11,9 @@ PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, Pee
     : roles_(roles),
       clock_(clock),
       logs_(logs),
-      rights_(roles.of_client(accepted.identity.get())),
+      user_(roles.check_user == nullptr ? ok() : roles.check_user(*accepted.stream)),
+      rights_(user_ ? roles.of_client(accepted.identity.get())
+                    : PeerRights{false, false, false, ""}),
       label_(peer_label(accepted, rights_.name)),
       identity_(kj::mv(accepted.identity)) {}
 

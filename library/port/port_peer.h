@@ -34,6 +34,9 @@ class PortPeer {
 
   // Null: the peer has no certificate.
   const PeerIdentity* identity() const { return identity_.get(); }
+  // An error: the port refuses the peer's user, and must serve nothing. See UserCheck.
+  const Result<void>& user() const { return user_; }
+  bool has_left() const { return !user_ && user_.error().code() == ErrorCode::kClosed; }
   const PeerRights& rights() const { return rights_; }
   const std::string& label() const { return label_; }
 
@@ -49,6 +52,7 @@ class PortPeer {
   const PeerRoles& roles_;
   Clock& clock_;
   PeerLogs& logs_;
+  const Result<void> user_;
   PeerRights rights_;
   const std::string label_;
   const kj::Own<PeerIdentity> identity_;

@@ -44,6 +44,7 @@ class SubmitService::OnThread final : public IoPort::Part {
 
  private:
   bool is_replica(const PortPeer& peer) const;
+  void turn_away(const PortPeer& peer, kj::Own<kj::AsyncIoStream> stream, Error why);
   Task<void> refuse(kj::Own<kj::AsyncIoStream> stream, Error why);
   Task<void> run(kj::Own<kj::AsyncIoStream> stream, std::shared_ptr<PortPeer> peer);
 
@@ -103,6 +104,8 @@ CallLoad SubmitService::load() const {
 void SubmitService::OnThread::serve(Accepted accepted) {
   using Standing = ConnectionLimits::Standing;
   const auto peer = std::make_shared<PortPeer>(accepted, roles_, thread_.clock, all_.logs_);
+  if (peer->has_left()) return;
+  if (!peer->user()) return turn_away(*peer, kj::mv(accepted.stream), peer->user().error());
   const PeerRights& rights = peer->rights();
   {
     const std::scoped_lock lock(all_.logging_);
@@ -117,13 +120,17 @@ void SubmitService::OnThread::serve(Accepted accepted) {
       kj::mv(accepted.stream), std::move(name), standing, [peer] { return peer->keeps_rights(); },
       nullptr, thread_.link->thread());
   if (stream.get() != nullptr) return tasks_.add(run(kj::mv(stream), peer));
-  ++all_.refused_;
   if (rights.write) all_.load_.turn_away();
-  Error why(ErrorCode::kBusy,
-            fmt::format("{} connections are open (connections_max)", all_.limits_.open()));
-  peer->note_refusal(why.text());
-  if (all_.refusing_ < kRefusalsAtOnceMax)
-    tasks_.add(refuse(kj::mv(accepted.stream), std::move(why)));
+  turn_away(*peer, kj::mv(accepted.stream),
+            {ErrorCode::kBusy,
+             fmt::format("{} connections are open (connections_max)", all_.limits_.open())});
+}
+
+void SubmitService::OnThread::turn_away(const PortPeer& peer, kj::Own<kj::AsyncIoStream> stream,
+                                        Error why) {
+  ++all_.refused_;
+  peer.note_refusal(why.text());
+  if (all_.refusing_ < kRefusalsAtOnceMax) tasks_.add(refuse(kj::mv(stream), std::move(why)));
 }
 
 // Without certificates a replica cannot be told from a client, so every peer counts as a replica.

@@ -25,6 +25,7 @@ varve_test(base
     memory_facts_test.cc
     paged_bytes_test.cc
     patience_test.cc
+    peer_user_test.cc
     real_disk_test.cc
     real_seams_test.cc
     sim_disk_fault_test.cc

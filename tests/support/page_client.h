@@ -20,12 +20,13 @@ inline std::size_t length_of_answer(std::string_view begun) {
 
 // The answer with its head. When nothing more comes for `patience`, it is what has come until then.
 inline std::string fetch_page(RealSeams& real, std::string address, const std::string& path,
-                              std::chrono::nanoseconds patience) {
+                              std::chrono::nanoseconds patience,
+                              const std::string& host = "localhost") {
   const Seams seams = real.seams();
   std::string text(1u << 20, '\0');
   std::size_t length = 0;
   auto stream = real.mailbox().run_until(seams.network.connect(std::move(address)));
-  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\n\r\n";
   real.mailbox().run_until(stream->write(request.data(), request.size()));
   for (std::size_t more = 1; more > 0 && length < length_of_answer({text.data(), length});
        length += more) {

@@ -50,6 +50,17 @@ TEST(PeerRoles, without_certificates_are_all_or_nothing) {
   EXPECT_EQ(text(secured().of(nullptr)), "---");
 }
 
+TEST(PeerRoles, an_entry_for_the_status_gives_nothing_else) {
+  const PeerRoles roles{true, {}, {"status:Billing"}, {}};
+  const Named client({"billing"});
+  EXPECT_EQ(text(roles.of(&client)), "---");
+  EXPECT_EQ(text(roles.of_client(&client)), "---");
+  EXPECT_TRUE(roles.of(&client).status);
+  EXPECT_EQ(roles.of(&client).name, "billing");
+  const Named other({"status:billing", "a.billing"});
+  EXPECT_FALSE(roles.of(&other).any());
+}
+
 TEST(PeerDomains, give_their_rights_at_a_replica_and_only_the_status_at_a_node) {
   const PeerRoles roles{true, {"below:Fleet.test"}, {"below:test"}, {"below:fleet.test"}};
   for (const char* name : {"w.fleet.test", "w.rack.fleet.test"}) {

@@ -295,6 +295,15 @@ class WithSchema(ClusterTest):
                 self.refused(link.receive(), 400, text)
                 self.assertTrue(link.ends())
 
+    def test_a_request_names_only_a_host_of_this_replica(self):
+        link = self.link()
+        for route, method in (("call", "POST"), ("openapi.json", "GET")):
+            request = head(route, "Content-Length: 2", method=method) + b"{}"
+            for host in (HOSTS[0], "127.0.0.1:1", "[::1]", socket.gethostname()):
+                self.ok(link.write(request.replace(b"localhost", host.encode())).receive())
+            refusal = link.write(request.replace(b"localhost", b"other.example")).receive()
+            self.refused(refusal, 403, "http_names")
+
     def test_a_request_needs_no_host(self):
         request = head("call", "Content-Length: 2").replace(b"Host: localhost\r\n", b"")
         self.ok(self.link().write(request + b"{}").receive())
