@@ -59,6 +59,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   varve::SubmitterRule<Edit> true_names{*this, check_user};
 
   static varve::Result<void> check_user(const std::string& submitter, Edit::Reader edit) {
+    if (submitter.empty()) return varve::fail(varve::ErrorCode::kPermission, "a name is needed");
     if (edit.getUser() == submitter.c_str()) return {};
     return varve::fail(varve::ErrorCode::kPermission, "user must be " + submitter);
   }
@@ -74,9 +75,9 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
 
   varve::Reply query(const varve::StateView& view, Question::Reader question) const override {
     const std::string& caller = varve::caller_of_query();
+    if (caller.empty()) return {kDenied, "permission denied"};
     const bool is_owner = question.isFilesOf() && question.getFilesOf() == caller.c_str();
-    const bool reads_all = caller == kAdmin || caller.empty();
-    if (!is_owner && !reads_all) return {kDenied, "permission denied"};
+    if (!is_owner && caller != kAdmin) return {kDenied, "permission denied"};
     if (question.isFilesOf()) return files_of(view, question.getFilesOf());
     return events_after(view, question.getEventsAfter());
   }
@@ -219,6 +220,12 @@ void only_the_owner_and_the_admin_read(varve::Replica& replica) {
   }
   const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(0); });
   check(ask_as(replica, "ann", events).reply.code == kDenied);
+  // A caller without a name gets nothing, not even the files of an owner without a name.
+  const auto unowned = varve::make_message<Question>([](auto ask) { ask.setFilesOf(""); });
+  for (const varve::MessageBytes* question : {&files, &unowned}) {
+    const auto own = varve::wait_for_change(replica, *question, varve::Answer{}, 30s);
+    check(own.value().value().reply.code == kDenied);
+  }
 }
 
 void bob_gets_nothing_of_ann(varve::Replica& replica) {
@@ -235,7 +242,8 @@ void the_feed_has_only_what_took_effect(varve::Replica& replica) {
   std::uint64_t seen = 0;
   std::string users;
   const auto note = [&](Event::Reader event) { users += event.getEdit().getUser().cStr(); };
-  must(follow(replica, seen, note));
+  const auto admin = varve::open_client_named(replica, kAdmin).value();
+  must(follow(*admin, seen, note));
   check(seen == 1 && users == "ann");
 
   const std::jthread later([&] {
@@ -243,7 +251,7 @@ void the_feed_has_only_what_took_effect(varve::Replica& replica) {
     check(submit(replica, edit_of(kAdmin, Action::REMOVE, "ann", "notes")) == kOk);
   });
   users.clear();
-  must(follow(replica, seen, note));
+  must(follow(*admin, seen, note));
   check(seen == 2 && users == kAdmin);
 }
 
