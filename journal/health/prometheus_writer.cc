@@ -11,6 +11,8 @@ namespace varve {
 namespace {
 
 // A label's value is UTF-8 with three escaped characters. Other bytes become question marks.
+// The format has no escape for other control characters, and people print metrics on a terminal. So
+// the value gets the text \u001b for such a character, which keeps two values apart.
 std::string label_value(std::string_view value) {
   std::string text;
   while (!value.empty()) {
@@ -20,6 +22,8 @@ std::string label_value(std::string_view value) {
       text += '?';
     } else if (first == '\n') {
       text += "\\n";
+    } else if (control_code(value.substr(0, length))) {
+      text += '\\' + escaped(value.substr(0, length));
     } else {
       if (first == '\\' || first == '"') text += '\\';
       text += value.substr(0, length);

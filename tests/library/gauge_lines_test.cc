@@ -45,6 +45,12 @@ TEST(GaugeLines, a_wrong_line_spoils_no_other_line) {
   }
 }
 
+TEST(GaugeLines, a_label_has_no_control_character) {
+  EXPECT_EQ(gauge_line("a", {{"b", "\x1b[2J\r\x7f\xc2\x9b\xe2\x80\xae"}}, 1),
+            R"(a{b="\\u001b[2J\\r\\u007f\\u009b\\u202e"} 1)"
+            "\n");
+}
+
 TEST(GaugeLines, gauge_line_takes_any_label_and_any_number) {
   EXPECT_EQ(gauge_line("cores", {{"job", "a \"b\"\n\\\xff"}, {"user", ""}}, 2),
             R"(cores{job="a \"b\"\n\\?",user=""} 2)"

@@ -469,6 +469,13 @@ TEST_F(ViewerCommands, a_text_is_no_formula_in_a_table) {
   EXPECT_EQ(shell(command + " --raw"), "=1+1, @SUM(1),-1\n-5,+a\x1b,0\n");
 }
 
+TEST_F(ViewerCommands, a_text_is_no_formula_for_a_spreadsheet_that_splits_elsewhere) {
+  import_stars("", R"j({"name":"a;=1+1","twin":"b, @SUM(1)|+c"}
+                       {"name":"a;-1;b-c","twin":"a\n=1;\"=2"})j");
+  EXPECT_EQ(shell("varve image delimited nights stars --no-header"),
+            "a;'=1+1\tb,' @SUM(1)|'+c\t0\na;-1;b-c\t\"a\n'=1;'\"\"=2\"\t0\n");
+}
+
 TEST_F(ViewerCommands, no_command_prints_a_users_control_characters) {
   store_five();
   shell(R"(odd='\\u001b\\u009b\\u202e\\nforged'

@@ -52,13 +52,28 @@ Result<void> read_cells(const RecordPrinter& records, const std::vector<FieldPat
   return ok();
 }
 
-// A spreadsheet takes a cell behind an apostrophe as text, and no longer as a formula.
+bool is_formula(std::string_view text) {
+  const std::size_t first = text.find_first_not_of(" \t\n\"");
+  return first != text.npos && text.substr(first, 1).find_first_of("=+-@") == 0 &&
+         !number_from_text<double>(text);
+}
+
+// A spreadsheet takes a cell behind an apostrophe as text, and no longer as a formula. It may split
+// the rows at another character than the delimiter, and then ignores the quotes around a cell. So
+// a cell can also begin behind each usual separator.
 void make_harmless(std::string& cell) {
+  constexpr std::string_view kSeparators = ",;|\t\n";
+  if (!is_plain_text(cell)) cell = escaped(cell, "\t\n");
   const std::string_view text = cell;
-  const std::string_view first =
-      text.substr(std::min(text.find_first_not_of(" \t\n"), text.size()), 1);
-  const bool is_formula = first.find_first_of("=+-@") == 0 && !number_from_text<double>(text);
-  if (is_formula || !is_plain_text(text)) cell = (is_formula ? "'" : "") + escaped(text, "\t\n");
+  if (text.find_first_of("=+-@") == text.npos) return;
+  std::string harmless = is_formula(text) ? "'" : "";
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    harmless += text[at];
+    if (kSeparators.find(text[at]) == text.npos) continue;
+    const std::string_view rest = text.substr(at + 1);
+    if (is_formula(rest.substr(0, rest.find(text[at])))) harmless += '\'';
+  }
+  cell = std::move(harmless);
 }
 
 void append_cell(std::string_view cell, std::string_view delimiter, std::string& row) {
