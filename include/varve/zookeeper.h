@@ -3,8 +3,9 @@
 //
 //   roles.elector = varve::ReplicaOptions::Elector::kCaller;
 //   auto replica = varve::Replica::start(options, roles, state);
-//   auto elector = varve::ZooKeeperElector::start({.servers = "zk1:2181,zk2:2181,zk3:2181",
-//                                                  .path = "/varve/rm"}, **replica);
+//   auto elector = varve::ZooKeeperElector::start(
+//       {.servers = "127.0.0.1:12181,127.0.0.1:12182", .path = "/varve/rm", .digest = login},
+//       **replica);
 //
 // It is a library of its own: link varve::zookeeper beside varve::varve.
 #pragma once
@@ -28,10 +29,14 @@ struct ZooKeeperOptions {
   std::chrono::milliseconds session{4000};
   // "USER:PASSWORD" of ZooKeeper's digest scheme: only they may queue up in a path that the
   // elector makes. A path that exists keeps its rights, and a warning tells when it is open to all.
-  // Empty: everybody may.
+  // An empty login needs `open`.
   std::string digest;
 
   LogSink log;  // empty: nothing is logged
+
+  // Permits an empty `digest`, with which everybody may queue up. Also permits servers beyond
+  // loopback, to which the login travels in clear text.
+  bool open = false;
 };
 
 class ZooKeeperElector {

@@ -88,7 +88,7 @@ class HdfsStore final : public Store {
   HdfsStore(StoreAddress address, const std::vector<NameNodeAddress>& nodes)
       : address_(std::move(address)) {
     for (const NameNodeAddress& node : nodes) {
-      nodes_.push_back(std::make_unique<NameNodeClient>(http_, node));
+      nodes_.push_back(std::make_unique<NameNodeClient>(http_, node, address_.open));
       if (!node.warning.empty())
         conf_warning_ = "Varve may miss a NameNode, because it skips " + node.warning;
     }
@@ -422,6 +422,12 @@ class HdfsStore final : public Store {
 
 Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address) {
   ASSIGN_OR_RETURN(const std::vector<NameNodeAddress> nodes, find_name_nodes(address));
+  for (const NameNodeAddress& node : nodes) {
+    if (!node.tls && !address.open && !is_loopback_url("http://" + node.web))
+      return fail(
+          ErrorCode::kInvalidArgument,
+          "over http:// others can read the objects; add tls=yes or open=yes to the address");
+  }
   return std::make_shared<HdfsStore>(address, nodes);
 }
 

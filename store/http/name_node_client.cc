@@ -51,9 +51,10 @@ std::string as_excluded(CurlClient& http, const std::vector<std::string>& nodes)
 
 }  // namespace
 
-NameNodeClient::NameNodeClient(CurlClient& http, const NameNodeAddress& address)
+NameNodeClient::NameNodeClient(CurlClient& http, const NameNodeAddress& address, bool is_open)
     : http_(http),
       tls_(address.tls),
+      is_open_(is_open),
       web_(address.web),
       origin_(fmt::format("{}://{}", tls_ ? "https" : "http", web_)),
       user_("user.name=" + url_escaped(hadoop_user())),
@@ -162,6 +163,12 @@ HdfsResult<HttpAnswer> NameNodeClient::transfer(const std::string& path, const H
     TRY_HDFS(redirect);
     if (!redirect->location.starts_with(tls_ ? "https://" : "http"))
       return fail(ErrorCode::kIo, "the NameNode names no DataNode, or one without TLS");
+    // A NameNode on loopback, such as the end of a tunnel, may name DataNodes on other machines.
+    if (!is_open_ && redirect->location.starts_with("http:") &&
+        !is_loopback_url(redirect->location))
+      return fail(ErrorCode::kInvalidArgument,
+                  "over http:// others can read the objects on their way to the DataNode " +
+                      url_server(redirect->location) + "; add tls=yes or open=yes to the address");
     HdfsResult<HttpAnswer> answer = ask_data_node(redirect->location, load);
     if (!has_cause(answer, HdfsCause::kUntrusted)) return answer;
     // That DataNode has got no request, and another one may have a good certificate.

@@ -21,7 +21,8 @@ namespace varve {
 
 class NameNodeClient {
  public:
-  NameNodeClient(CurlClient& http, const NameNodeAddress& address);
+  // `is_open`: objects may cross the network in clear text.
+  NameNodeClient(CurlClient& http, const NameNodeAddress& address, bool is_open);
 
   HdfsResult<HttpAnswer> ask(const char* method, const std::string& path, const HttpFields& query);
   // These two ask the NameNode, and then the DataNode that it names. DataNodes explains `object`,
@@ -68,6 +69,7 @@ class NameNodeClient {
 
   CurlClient& http_;
   const bool tls_;
+  const bool is_open_;
   const std::string web_;
   const std::string origin_;
   const std::string user_;  // as a part of a query

@@ -18,6 +18,7 @@
 #include "base/whole_file.h"
 #include "store/back_end.h"
 #include "store/zk/zk_sessions.h"
+#include "store/zk/zookeeper_names.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -280,6 +281,11 @@ void warn_of_unchecked_names() {
 }
 
 Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address) {
+  if (!address.tls && !address.open && !ZooKeeperNames(zk_servers_of(address)).are_on_loopback()) {
+    return fail(ErrorCode::kInvalidArgument,
+                "without TLS others can read the login and the objects; use a local TLS proxy, as "
+                "docs/operating/stores.md shows, or add open=yes to the address");
+  }
   ASSIGN_OR_RETURN(ZkLogin login, read_zk_login());
   std::string certificates = address.tls ? environment_or("VARVE_ZK_TLS") : "";
   if (address.tls && !ZooKeeperSession::has_tls()) {

@@ -281,6 +281,15 @@ Result<void> check(const ZooKeeperOptions& options) {
   if (options.session < milliseconds(1000) || options.session > milliseconds(60'000))
     return wrong("ZooKeeperOptions::session is " + std::to_string(options.session.count()) +
                  " ms, expected 1000..60000");
+  if (options.open) return {};
+  if (options.digest.empty())
+    return wrong(
+        "ZooKeeperOptions::digest is empty, so everybody could take the lead away; set a login, or "
+        "set ZooKeeperOptions::open");
+  if (!ZooKeeperNames(options.servers.substr(0, options.servers.find('/'))).are_on_loopback())
+    return wrong(
+        "ZooKeeperOptions::servers are beyond loopback, so others could read the login; use a "
+        "local TLS proxy, or set ZooKeeperOptions::open");
   return {};
 }
 

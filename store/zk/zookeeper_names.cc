@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/loopback.h"
 #include "base/name_service.h"
 
 namespace varve {
@@ -18,6 +19,10 @@ ZooKeeperNames::ZooKeeperNames(const std::string& servers) {
     servers_.push_back(
         {std::move(host), colon == std::string::npos ? "2181" : server.substr(colon + 1)});
   }
+}
+
+bool ZooKeeperNames::are_on_loopback() const {
+  return std::ranges::all_of(servers_, is_loopback_host, &Server::host);
 }
 
 void ZooKeeperNames::look_up() {

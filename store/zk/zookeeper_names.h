@@ -16,6 +16,7 @@ class ZooKeeperNames {
   // `servers` is "HOST:PORT,HOST:PORT".
   explicit ZooKeeperNames(const std::string& servers);
 
+  bool are_on_loopback() const;
   // Blocks for as long as the name service takes.
   void look_up();
   // Each "NUMBER:PORT" once. Empty before the first look-up that has found one.

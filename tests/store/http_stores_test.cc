@@ -516,6 +516,18 @@ TEST_F(ScriptedHdfs, syncs_a_private_draft_and_then_renames_it) {
   EXPECT_THAT(create(), is_store_error("io", "went away"));
 }
 
+TEST_F(ScriptedHdfs, sends_no_object_beyond_loopback_in_clear_text_unless_it_is_open) {
+  const auto open = [](const std::string& options) {
+    return outcome_text(open_hdfs_store(
+        parse_store_address("hdfs://localhost:1,nn.invalid:1/j" + options).value()));
+  };
+  EXPECT_THAT(open(""), is_store_error("invalid_argument", "tls=yes or open=yes"));
+  EXPECT_EQ(open("?tls=yes"), "ok");
+  EXPECT_EQ(open("?open=yes"), "ok");
+  first_.answer({{307, "http://dn.invalid:1/data?delegation=dummy"}});
+  EXPECT_THAT(get(StoreRead::kAny), is_store_error("invalid_argument", "DataNode dn.invalid:1;"));
+}
+
 TEST_F(ScriptedHdfs, writes_to_the_edit_log_before_a_read_that_must_hold) {
   const auto root = ContainsRegex("/j\\?.*SETTIMES");
   const auto file = ContainsRegex("/j/t/1\\?.*SETTIMES");

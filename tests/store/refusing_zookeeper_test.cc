@@ -1,4 +1,5 @@
 // A server of ZooKeeper that refuses each request as a whole, as an overloaded one does.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -39,6 +40,15 @@ TEST(RefusingZooKeeper, a_demand_for_a_login_is_a_missing_right_and_names_both_k
 
 TEST(RefusingZooKeeper, an_unknown_code_is_an_error_too) {
   expect_each_call_to_fail(-199, "io", "ZooKeeper");
+}
+
+TEST(ZooKeeperAddress, without_tls_is_refused_beyond_loopback) {
+  for (const char* address : {"zk://z1.invalid/rm", "zk://127.0.0.1:1,localhost.invalid:1/rm"}) {
+    const auto store = open_builtin_store(parse_store_address(address).value());
+    ASSERT_FALSE(store) << address;
+    EXPECT_EQ(store.error().code(), ErrorCode::kInvalidArgument);
+    EXPECT_THAT(store.error().text(), ::testing::HasSubstr("add open=yes"));
+  }
 }
 
 }  // namespace

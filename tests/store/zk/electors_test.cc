@@ -68,7 +68,8 @@ class Electors : public ::testing::Test {
                                      [this](LogLevel, std::string_view line) {
                                        const std::lock_guard lock(mutex_);
                                        lines_.emplace_back(line);
-                                     }},
+                                     },
+                                 .open = digest.empty()},
                                 *member.replica);
     ASSERT_TRUE(elector) << elector.error().text();
     member.elector = std::move(*elector);
@@ -297,6 +298,10 @@ TEST(ZooKeeperOptionsTest, mistakes_are_named) {
   EXPECT_THAT(refusal({.servers = "zk:2181", .path = "varve"}), ::testing::HasSubstr("path"));
   EXPECT_THAT(refusal({.servers = "zk:2181", .path = "/varve", .session = milliseconds(10)}),
               ::testing::HasSubstr("session"));
+  EXPECT_THAT(refusal({.servers = "127.0.0.1:1", .path = "/varve"}),
+              ::testing::HasSubstr("digest is empty"));
+  EXPECT_THAT(refusal({.servers = "[::1]:1,zk.invalid:1/root", .path = "/varve", .digest = "a:b"}),
+              ::testing::HasSubstr("beyond loopback"));
 }
 
 }  // namespace
