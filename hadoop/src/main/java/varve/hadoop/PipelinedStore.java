@@ -8,6 +8,7 @@ import org.apache.hadoop.yarn.event.Dispatcher;
 import org.apache.hadoop.yarn.event.Event;
 import org.apache.hadoop.yarn.event.EventHandler;
 import org.apache.hadoop.yarn.exceptions.YarnException;
+import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
 import org.apache.hadoop.yarn.server.resourcemanager.RMFatalEvent;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStore;
 import org.apache.hadoop.yarn.server.resourcemanager.recovery.RMStateStoreEvent;
@@ -51,7 +52,9 @@ abstract class PipelinedStore extends RMStateStore {
   abstract VarveMetrics metrics();
 
   /** The store has failed. Running `tellYarn` sends YARN's RMFatalEvent. */
-  abstract void onFailure(Runnable tellYarn);
+  abstract void onFailure(String why, Runnable tellYarn);
+
+  abstract boolean isOfSingleManager();
 
   /** Outside of an event it returns when the operation is durable. */
   final void save(Operation operation) throws VarveException {
@@ -101,8 +104,12 @@ abstract class PipelinedStore extends RMStateStore {
     }
     if (OF_DISPATCHER.contains(event.getType())) {
       reign().submit(step.operation, (reply, error) -> finish(event, step.notice, error));
-    } else {
-      saveAndFinish(event, step);
+      return;
+    }
+    VarveException error = saveAndFinish(event, step);
+    // Until the process has ended, the caller could hand out a token that is not saved.
+    if (error != null && isOfSingleManager()) {
+      throw new YarnRuntimeException(error);
     }
   }
 
@@ -134,7 +141,7 @@ abstract class PipelinedStore extends RMStateStore {
   private void intercept(Event<?> event) {
     Step step = currentStep.get();
     if (event instanceof RMFatalEvent) {
-      onFailure(() -> send(event));
+      onFailure(((RMFatalEvent) event).getExplanation(), () -> send(event));
     } else if (step != null && step.operation != null) {
       step.notice = event;
     } else {

@@ -36,7 +36,6 @@ final class SetUpCheck {
   private static final int LOGIN_FILE_BYTES_MAX = 64 << 10;
   private static final String AUTH = CommonConfigurationKeys.ZK_AUTH;
   private static final String ACL_KEY = CommonConfigurationKeys.ZK_ACL;
-  private static final String PROTECTION = CommonConfigurationKeys.HADOOP_RPC_PROTECTION;
   private static final int ASKING_MS = 5000;
 
   final List<String> faults = new ArrayList<>();
@@ -161,19 +160,24 @@ final class SetUpCheck {
     } else if (address.startsWith("zk://")) {
       checkZooKeeper(name, parts.contains("open=yes"));
     } else if (address.startsWith("hdfs://")) {
-      if (parts.contains("tls=yes") && !conf.get(PROTECTION, "").trim().equals("privacy")) {
-        warnings.add(
-            name
-                + " has tls=yes, which is for WebHDFS. The jar uses RPC, and that is not encrypted"
-                + " unless "
-                + PROTECTION
-                + " is privacy");
-      }
       try {
         FileSystem.getFileSystemClass("hdfs", conf);
       } catch (IOException | RuntimeException e) {
         faults.add(name + " is on HDFS, and the class path has no client for it");
+        return;
       }
+    }
+    Matcher store = Pattern.compile("(zk|hdfs)://([^/]+)").matcher(address);
+    if (store.lookingAt() && !parts.contains("open=yes")) {
+      checkEncryption(name, store.group(1), store.group(2).replace(';', ','));
+    }
+  }
+
+  private void checkEncryption(String name, String scheme, String hosts) {
+    try {
+      ClearText.objection(conf, scheme, hosts).ifPresent(why -> faults.add(name + ": " + why));
+    } catch (IOException e) {
+      faults.add(name + ": " + e.getMessage());
     }
   }
 

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -194,6 +195,11 @@ final class StoreService implements Closeable {
     }
     String key = head.key();
     if (!stores.containsKey(key)) {
+      Optional<String> objection =
+          head.open ? Optional.empty() : ClearText.objection(conf, head.scheme, head.hosts);
+      if (objection.isPresent()) {
+        throw new VarveException("invalid_argument", objection.get());
+      }
       stores.put(
           key,
           head.scheme.equals("zk")

@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.security.token.delegation.DelegationKey;
+import org.apache.hadoop.util.ExitUtil;
 import org.apache.hadoop.yarn.api.records.ApplicationAttemptId;
 import org.apache.hadoop.yarn.api.records.ApplicationId;
 import org.apache.hadoop.yarn.api.records.ReservationId;
@@ -33,7 +34,8 @@ import varve.hadoop.Operation.Kind;
  * Keeps the state of YARN's ResourceManager in a Varve journal; see docs/operating/hadoop.md.
  *
  * <p>A store follows the journal after init(), and writes after start(). It writes in one reign
- * only. When that reign ends, the store is fenced and the ResourceManager steps down.
+ * only. When that reign ends, the store is fenced and the ResourceManager steps down. A single
+ * ResourceManager ends.
  */
 public class VarveRMStateStore extends PipelinedStore {
   private static final Version VERSION = Version.newInstance(1, 0);
@@ -104,12 +106,22 @@ public class VarveRMStateStore extends PipelinedStore {
   }
 
   @Override
-  void onFailure(Runnable tellYarn) {
-    if (host != null && HAUtil.isHAEnabled(getConfig())) {
+  void onFailure(String why, Runnable tellYarn) {
+    if (isOfSingleManager()) {
+      // YARN would ignore the failure unless fail-fast is set. The hooks of the exit wait for the
+      // answers of the journal, which this thread may be delivering.
+      String text = "The state store has failed, so this ResourceManager ends: " + why;
+      Journal.daemons("varve-exit").newThread(() -> ExitUtil.terminate(1, text)).start();
+    } else if (host != null) {
       host.deactivate(this, tellYarn);
     } else {
       tellYarn.run();
     }
+  }
+
+  @Override
+  boolean isOfSingleManager() {
+    return host != null && !HAUtil.isHAEnabled(getConfig());
   }
 
   Journal journal() {

@@ -1,6 +1,7 @@
 package varve.hadoop;
 
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
 import java.io.Closeable;
@@ -19,6 +20,7 @@ import org.apache.hadoop.metrics2.AbstractMetric;
 import org.apache.hadoop.metrics2.MetricsRecord;
 import org.apache.hadoop.metrics2.impl.MetricsCollectorImpl;
 import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.hadoop.security.token.delegation.DelegationKey;
 import org.apache.hadoop.test.GenericTestUtils.LogCapturer;
 import org.apache.hadoop.test.MetricsAsserts;
 import org.apache.hadoop.util.ExitUtil;
@@ -30,6 +32,7 @@ import org.apache.hadoop.yarn.api.records.ContainerState;
 import org.apache.hadoop.yarn.api.records.Priority;
 import org.apache.hadoop.yarn.api.records.Resource;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
+import org.apache.hadoop.yarn.exceptions.YarnRuntimeException;
 import org.apache.hadoop.yarn.server.api.protocolrecords.NMContainerStatus;
 import org.apache.hadoop.yarn.server.resourcemanager.AdminService;
 import org.apache.hadoop.yarn.server.resourcemanager.MockAM;
@@ -58,6 +61,21 @@ public class ResourceManagerTest {
   @Test
   public void thisHadoopHasAllThatTheWarmUpLoads() {
     assertEquals(Collections.emptyList(), WarmUp.run(new YarnConfiguration()));
+  }
+
+  @Test
+  public void aSingleOneEndsWhenItsStoreFailsAndTakesNoMoreKeys() throws Exception {
+    Configuration conf = world.file();
+    conf.setBoolean(YarnConfiguration.RM_FAIL_FAST, false);
+    VarveRMStateStore store =
+        (VarveRMStateStore) world.start(conf, "").getRMContext().getStateStore();
+    ExitUtil.resetFirstExitException();
+    store.journal().stepDown(store.reign(), "the disk is gone");
+    Wait.until("the process ends", ExitUtil::terminateCalled);
+    assertEquals(1, ExitUtil.getFirstExitException().getExitCode());
+    assertThrows(
+        YarnRuntimeException.class,
+        () -> store.storeRMDTMasterKey(new DelegationKey(99, 1, new byte[8])));
   }
 
   /** After TestZKRMStateStore.testFencing. */

@@ -36,6 +36,7 @@ import org.junit.Test;
 /** Mistakes in a set-up, and what the jar says of them. */
 public class SetUpTest {
   private static final String VARVE = Settings.PREFIX;
+  private static final String KERBEROS = "hadoop.security.authentication=kerberos";
 
   @Rule public final World world = new World();
 
@@ -63,19 +64,31 @@ public class SetUpTest {
       {"64 KiB", "hadoop.zk.auth=@/dev/zero"},
       {"format is wrong", "hadoop.zk.auth=wrong"},
       {"arbiter is in a store that the jar lacks", VARVE + "arbiter=s3://bucket/a"},
-      {"backup has tls=yes", VARVE + "backup=zk://z/b?tls=yes"},
+      {"backup has tls=yes", VARVE + "backup=zk://localhost/b?tls=yes"},
       {"backup needs", VARVE + "backup=" + world.newFolder() + "/no/parent"},
-      {"archive of", VARVE + "journal=zk://z/j?archive=s3://bucket/j"},
-      {"", VARVE + "journal=zk://z/j?archive=hdfs://a:1,b:1/j?tls=yes"},
+      {"archive of", VARVE + "journal=zk://localhost/j?archive=s3://bucket/j"},
+      {"arbiter: the login", VARVE + "arbiter=zk://localhost,z/a"},
+      {"backup: the objects", VARVE + "backup=hdfs://a:1/b"},
+      {"journal: the objects", VARVE + "journal=zk://localhost/j?archive=hdfs://a:1/j?tls=yes"},
+      {"", VARVE + "journal=zk://[::1]:1/j?archive=hdfs://a:1,b:1/j?open=yes"},
+      {"", VARVE + "backup=hdfs://127.0.0.1:1/b"},
+      {"clear text", VARVE + "backup=hdfs://a:1/b", KERBEROS, "hadoop.rpc.protection=privacy"},
+      {
+        "",
+        VARVE + "backup=hdfs://a:1/b",
+        KERBEROS,
+        "hadoop.rpc.protection=privacy",
+        "dfs.data.transfer.protection=privacy"
+      },
       {
         "archive of",
         "hadoop.zk.acl=world:anyone:rwcda",
         VARVE + "arbiter=",
-        VARVE + "journal=zk://z/j?archive=zk://y/a&open=yes"
+        VARVE + "journal=zk://z/j?archive=zk://localhost/a&open=yes"
       },
     };
     for (String[] keys : cases) {
-      Configuration site = Site.withVarve(SetUp.PAIR, world.newFolder().toPath(), "z");
+      Configuration site = Site.withVarve(SetUp.PAIR, world.newFolder().toPath(), "localhost");
       for (String key : Arrays.asList(keys).subList(1, keys.length)) {
         site.set(key.split("=")[0], key.split("=", 2)[1]);
       }
@@ -83,6 +96,13 @@ public class SetUpTest {
       assertEquals(Arrays.toString(keys) + faults, keys[0].isEmpty() ? 0 : 1, faults.size());
       assertTrue(faults.toString(), faults.toString().contains(keys[0]));
     }
+  }
+
+  @Test
+  public void aStoreBeyondLoopbackGetsNoRequestInClearText() throws Exception {
+    Configuration conf = World.journal("zk://z.invalid/j");
+    Exception refusal = assertThrows(Exception.class, () -> world.active(conf));
+    assertTrue(refusal.getMessage(), refusal.getMessage().contains("clear text"));
   }
 
   private String loginFile(String text) throws IOException {
@@ -94,7 +114,8 @@ public class SetUpTest {
   public void theGuidesKeysHaveNoFaultAndNoPassword() throws Exception {
     for (SetUp setUp : SetUp.values()) {
       setUp.keys().forEach(key -> assertFalse(key.getValue().contains("digest:")));
-      Settings settings = new Settings(Site.withVarve(setUp, world.newFolder().toPath(), "z"));
+      Settings settings =
+          new Settings(Site.withVarve(setUp, world.newFolder().toPath(), "localhost"));
       SetUpCheck check = new SetUpCheck(settings, "3.3.6", "1.8");
       assertEquals(emptyList(), check.faults);
       assertEquals(emptyList(), check.warnings);
