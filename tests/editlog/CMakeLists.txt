@@ -10,6 +10,7 @@ varve_test(editlog
     format/sealed_text_test.cc
     format/segment_format_test.cc
     format/segment_names_test.cc
+    format/time_search_test.cc
     format/version_file_test.cc
     log/background_work_test.cc
     log/incoming_segment_test.cc

@@ -24,7 +24,6 @@ class LogRows {
  public:
   LogRows(const BrowserQuery& query, TextSink& out)
       : options_{.from = query.from.txid.value_or(TxId()), .where = query.where},
-        from_us_(query.from.wall_us.value_or(0)),
         left_(query.rows),
         filter_(options_, out),
         json_(out) {}
@@ -36,11 +35,10 @@ class LogRows {
       schema_ = StateSchema::of_segment(frame.transactions());
       if (!options_.where.empty()) TRY(filter_.begin_segment(frame));
     }
-    if (header.wall_us >= from_us_) from_us_ = 0;
     repeats_.begin_frame(header);
     for (TransactionCursor one = frame.transactions(); left_ > 0 && one.next();) {
       const bool had_effect = !one.id() || repeats_.had_effect(*one.id());
-      if (from_us_ > 0 || !options_.wants(one.txid())) continue;
+      if (!options_.wants(one.txid())) continue;
       if (!filter_.fits(header, one.txid(), one.bytes())) continue;
       print(header, one, had_effect);
       --left_;
@@ -68,7 +66,6 @@ class LogRows {
   }
 
   const ViewOptions options_;
-  std::uint64_t from_us_;
   std::uint64_t left_;
   FramePrinter filter_;
   StateSchema schema_;
@@ -110,7 +107,13 @@ Task<Result<void>> print_log_rows(KeptHistory& history, const BrowserQuery& quer
   const std::vector<std::string> places(1, history.place().log);
   CO_TRY(co_await check_log_filter(history.viewer().seams(), places, query.where, Secrets::kHide));
   BrowserQuery wanted = query;
-  if (!wanted.from.txid && !wanted.from.wall_us) wanted.from.txid = history.index().end();
+  if (const auto from_us = query.from.wall_us) {
+    // A frame of exactly that time belongs to the rows.
+    CO_ASSIGN_OR_RETURN(const TimeBorder border,
+                        co_await history.border_at(std::max<std::uint64_t>(*from_us, 1) - 1));
+    wanted.from.txid = border.lowest().next();
+  }
+  if (!wanted.from.txid) wanted.from.txid = history.index().end();
   LogRows rows(wanted, out);
   const KeptHistory::Visit visit = [&](const FrameView& frame) { return rows.take(frame); };
   const TxId from = wanted.from.txid.value_or(TxId());

@@ -20,8 +20,6 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
     prove_image(header.first().previous(), header.previous, header.wall_us);
   }
   stretches_.back().last = header.last();
-  if (header.wall_us < wall_us_) clock_steps_.push_back({header.first(), header.wall_us});
-  wall_us_ = header.wall_us;
   prove_image(header.last(), header.self, header.wall_us);
 
   CHECK(transactions.next());

@@ -25,12 +25,6 @@ struct LogStretch {
   TxId last;
 };
 
-// A frame that is older than the one before it.
-struct ClockStep {
-  TxId txid;
-  std::uint64_t wall_us = 0;
-};
-
 class HistoryIndex {
  public:
   // Precondition: all images come before the first frame.
@@ -44,7 +38,6 @@ class HistoryIndex {
   const SegmentStart& opening() const { return opening_; }
   // Empty when the beginning of the epoch is purged.
   std::string writer_of(Epoch epoch) const;
-  const std::vector<ClockStep>& clock_steps() const { return clock_steps_; }  // by txid
   bool is_skipped(TxId txid) const { return skipped_.contains(txid); }
 
   // The states from which the log leads to `target`, oldest first. Each is the txid of an image,
@@ -60,8 +53,6 @@ class HistoryIndex {
   std::map<Epoch, std::string> writers_;
   std::map<TxId, TxId> skipped_;  // with the record that says so
   SegmentStart opening_;
-  std::vector<ClockStep> clock_steps_;
-  std::uint64_t wall_us_ = 0;  // of the last frame
 };
 
 }  // namespace varve

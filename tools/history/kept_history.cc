@@ -74,35 +74,26 @@ void KeptHistory::note_damage(const Error& error) {
   viewer_.problem(error);
 }
 
-void KeptHistory::note_clock_step(const FrameHeader& later, std::uint64_t wall_us) {
-  const auto older = std::ranges::find_if(index_.clock_steps(), [&](const ClockStep& step) {
-    return step.txid > later.first() && step.wall_us <= wall_us;
-  });
-  if (older == index_.clock_steps().end()) return;
-  viewer_.note(
-      fmt::format("a writer's clock went back: {} means the log before txid {} of {}, but "
-                  "txid {} is of {}; name a txid to go further",
-                  to_utc(wall_us), later.first_txid, to_utc(later.wall_us), older->txid.value,
-                  to_utc(older->wall_us)));
+Task<Result<TimeBorder>> KeptHistory::border_at(std::uint64_t wall_us) {
+  TimeSearch search(wall_us);
+  const Visit add = [&](const FrameView& frame) -> Result<bool> {
+    search.add(*frame.header);
+    return frame.header->last() < index_.end();
+  };
+  CO_TRY(co_await read(TxId{}, add));
+  co_return search.border();
 }
 
 Task<Result<TxId>> KeptHistory::txid_at(LogMoment moment) {
   if (!moment.wall_us) co_return moment.txid.value_or(index_.end());
-  TxId last;
-  const Visit until_later = [&](const FrameView& frame) -> Result<bool> {
-    const FrameHeader& header = *frame.header;
-    if (header.wall_us <= *moment.wall_us) {
-      last = header.last();
-      return last < index_.end();
-    }
-    note_clock_step(header, *moment.wall_us);
-    if (last.value > 0 && last.next() == header.first()) return false;
-    return fail(ErrorCode::kNotFound,
-                fmt::format("the log of {} is not kept; the next transaction is txid {} of {}",
-                            to_utc(*moment.wall_us), header.first_txid, to_utc(header.wall_us)));
-  };
-  CO_TRY(co_await read(TxId{}, until_later));
-  co_return last;
+  CO_ASSIGN_OR_RETURN(const TimeBorder border, co_await border_at(*moment.wall_us));
+  if (border.is_in_doubt) co_return fail(ErrorCode::kRefused, border.clock_note());
+  if (border.other) viewer_.note(border.clock_note());
+  if (border.is_in_log()) co_return border.last;
+  co_return fail(ErrorCode::kNotFound,
+                 fmt::format("the log of {} is not kept; the next transaction is txid {} of {}",
+                             to_utc(*moment.wall_us), border.next.value_or(TxId()).value,
+                             to_utc(border.next_us)));
 }
 
 }  // namespace varve

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "editlog/format/time_search.h"
 #include "fsimage/image_reader.h"
 #include "tools/history/history_index.h"
 #include "tools/history/moment.h"
@@ -40,8 +41,9 @@ class KeptHistory {
   const std::vector<Error>& damage() const { return damage_; }  // of the log
   const std::vector<std::string>& image_names() const { return images_.names; }
 
-  // A time means the end of the log before the first frame that was written later. The viewer
-  // gets a note when a frame behind that one is not later.
+  Task<Result<TimeBorder>> border_at(std::uint64_t wall_us);
+  // The viewer gets a note when a step of a clock has given a time a second meaning.
+  // Errors: kRefused: both meanings are as likely; kNotFound: the log of that time is not kept.
   Task<Result<TxId>> txid_at(LogMoment moment);
   // Reads from the beginning of the segment that holds `from`. After damage it goes on with the
   // next good frame, so `visit` may see a gap in the txids.
@@ -51,7 +53,6 @@ class KeptHistory {
  private:
   Task<Result<void>> list_images();
   void note_damage(const Error& error);
-  void note_clock_step(const FrameHeader& later, std::uint64_t wall_us);
 
   Viewer& viewer_;
   const HistoryPlace place_;

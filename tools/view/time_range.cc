@@ -2,40 +2,36 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
+#include "editlog/format/time_search.h"
 #include "tools/view/log_walk.h"
 
 namespace varve {
 namespace {
 
-struct TimeBorder {
-  TxId last;                  // of the frames before the time; 0: there are none
-  std::optional<TxId> first;  // of the frames from then on
-};
-
-Task<Result<TimeBorder>> find_border(Seams seams, const ViewOptions& options,
+// A clock may have stepped anywhere, so this reads all of the logs.
+Task<Result<TimeBorder>> find_border(Viewer& viewer, const ViewOptions& options,
                                      std::uint64_t wall_us) {
-  TimeBorder border;
-  LogWalk::OnDamage on_damage;
-  if (options.recover) on_damage = [](const Error&) {};  // the viewer meets it too, and tells it
+  TimeSearch search(wall_us);
+  // The viewer meets the damage too and tells it, unless the damage is outside the range.
+  const LogWalk::OnDamage on_damage = [](const Error&) {};
   for (const std::string& path : options.paths) {
-    auto log = co_await LogWalk::open(seams, path, on_damage);
+    auto log = co_await LogWalk::open(viewer.seams(), path, on_damage);
     if (!log) co_return fail(log.error().within("looking for a time in the log"));
     for (;;) {
       CO_ASSIGN_OR_RETURN(const std::optional<FrameView> frame, co_await (*log)->next());
       if (!frame) break;
-      if (frame->header->wall_us >= wall_us) {
-        border.first = frame->header->first();
-        co_return border;
-      }
-      border.last = frame->header->last();
+      search.add(*frame->header);
     }
   }
+  const TimeBorder border = search.border();
+  if (border.other) viewer.note_once(border.clock_note());
   co_return border;
 }
 
@@ -46,19 +42,22 @@ bool is_reversed(const ViewOptions& options) {
          options.from_wall_us.value_or(0) > options.to_wall_us.value_or(UINT64_MAX);
 }
 
-Task<Result<void>> times_to_txids(Seams seams, ViewOptions& options) {
+Task<Result<void>> times_to_txids(Viewer& viewer, ViewOptions& options) {
   if (const auto from_us = options.from_wall_us) {
-    CO_ASSIGN_OR_RETURN(const TimeBorder border, co_await find_border(seams, options, *from_us));
-    options.from = border.first.value_or(border.last.next());
+    // A frame of exactly that time belongs to the range.
+    const std::uint64_t before_us = std::max<std::uint64_t>(*from_us, 1) - 1;
+    CO_ASSIGN_OR_RETURN(const TimeBorder border, co_await find_border(viewer, options, before_us));
+    const TxId before = border.lowest();
+    options.from = before == TxId() ? border.next.value_or(before.next()) : before.next();
   }
   if (const auto to_us = options.to_wall_us) {
-    CO_ASSIGN_OR_RETURN(const TimeBorder border, co_await find_border(seams, options, *to_us + 1));
-    if (!border.first) co_return ok();
-    if (border.last.value == 0 && border.first->value > 1)
+    CO_ASSIGN_OR_RETURN(const TimeBorder border, co_await find_border(viewer, options, *to_us));
+    if (!border.next) co_return ok();
+    if (border.highest() == TxId() && border.next->value > 1)
       co_return fail(ErrorCode::kNotFound,
                      fmt::format("the log of {} is not kept; it begins later, with txid {}",
-                                 to_utc(*to_us), border.first->value));
-    options.to = border.first->previous();
+                                 to_utc(*to_us), border.next->value));
+    options.to = std::max(border.highest(), border.next->previous());
   }
   co_return ok();
 }

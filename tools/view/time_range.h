@@ -1,9 +1,9 @@
 // --from and --to as times. A transaction has the time of its frame, by the writer's clock.
 #pragma once
 
-#include "base/seams.h"
 #include "base/task.h"
 #include "tools/view/view_options.h"
+#include "tools/view/viewer.h"
 
 namespace varve {
 
@@ -12,7 +12,8 @@ bool is_reversed(const ViewOptions& options);
 
 // Sets `from` and `to` by their times, from the logs of `paths`. The range begins with the first
 // frame that is not older than its start, and ends before the first one that is newer than its end.
-// Errors: those of reading a log; kNotFound when the log of the range's end is purged.
-Task<Result<void>> times_to_txids(Seams seams, ViewOptions& options);
+// Where a step of a clock leaves doubt, the range has all frames in doubt, and `viewer` gets a
+// note. Errors: those of reading a log; kNotFound when the log of the range's end is purged.
+Task<Result<void>> times_to_txids(Viewer& viewer, ViewOptions& options);
 
 }  // namespace varve
