@@ -14,6 +14,7 @@
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "library/config/config_edit.h"
 
 namespace varve {
 namespace {
@@ -43,16 +44,17 @@ std::string as_shell_word(const std::string& word) {
 }
 
 std::string step_for_hosts(const NewAddress& journal, const std::string& more) {
-  return fmt::format("On {}: stop the program, set journal = \"{}\" in its file, {}, and start it.",
-                     journal.directory ? "the one host" : "each host in turn", journal.text, more);
+  return fmt::format("On {}: stop the program, set journal = {} in its file, {}, and start it.",
+                     journal.directory ? "the one host" : "each host in turn",
+                     toml_text(journal.text), more);
 }
 
 std::string step_for_profiles(const NewAddress& journal) {
   return fmt::format(
-      "Set journal = \"{}\" in the operator's profile, in each client's profile, and in the hosts' "
+      "Set journal = {} in the operator's profile, in each client's profile, and in the hosts' "
       "files in the folder of `varve cluster init`. Change VARVE_JOURNAL too, and restart the "
       "clients.",
-      journal.text);
+      toml_text(journal.text));
 }
 
 std::string step_for_removal(const std::string& old) {
@@ -103,9 +105,10 @@ void print_steps_after_restore(WorkWatcher& out, const std::string& journal,
                                const std::string& images) {
   const NewAddress address(journal);
   const std::string directory =
-      address.directory ? fmt::format("set its image directory (images in [replica]) to {}",
-                                      images.empty() ? images_beside(*address.directory) : images)
-                        : "empty its image directory (for a Service that is .images in its dir)";
+      address.directory
+          ? fmt::format("set its image directory (images in [replica]) to {}",
+                        toml_text(images.empty() ? images_beside(*address.directory) : images))
+          : "empty its image directory (for a Service that is .images in its dir)";
   const std::string close_old =
       "Close the old journal, unless it is lost or shall run on beside the new one: `varve journal "
       "close OLD`. OLD is its address. For file://, stop its program first. If you have restored "

@@ -121,9 +121,8 @@ TEST_P(ClosedJournal, is_read_backed_up_and_restored_to_an_open_one) {
     ASSERT_THAT(site.back_up({.directory = backup}), Succeeds());
     EXPECT_THAT(site.back_up({.directory = backup, .verify = true}), Succeeds());
     EXPECT_EQ(site.restored(backup), numbers(1, 33));
-    const std::string its_log = backup == "/backup" ? backup + "/journal" : backup;
-    EXPECT_THAT(site.close({.journal = its_log, .remove = true, .yes = true}),
-                FailsWith("is a backup"));
+    EXPECT_THAT(site.close({.journal = backup, .remove = true, .yes = true}),
+                FailsWith(backup == "/backup" ? "nothing was changed" : "is a backup"));
   }
   const std::string other = site.address_of(GetParam() == "quorum" ? "store" : "quorum");
   EXPECT_EQ(site.restored("/backup", {.place = other}), numbers(1, 33));
@@ -399,13 +398,22 @@ TEST_P(RunningJournal, acknowledges_nothing_when_its_replicas_have_slept_through
 TEST(RemainingSteps, of_a_restore_close_the_old_journal_first_and_remove_it_last) {
   NotingWatcher out;
   print_steps_after_restore(out, "/data/journal", "");
-  EXPECT_THAT(testing::Printed{.out = out.steps}.lines(),
-              ElementsAre(HasSubstr("--profile"), HasSubstr("`varve journal close OLD`"),
-                          AllOf(HasSubstr("\"file:///data/journal\""), HasSubstr(" /data/images,")),
-                          AllOf(HasSubstr("operator's profile"), HasSubstr("client's profile")),
-                          HasSubstr("a new target"),
-                          AllOf(HasSubstr("close OLD --remove"),
-                                HasSubstr("Never name file:///data/journal there"))));
+  EXPECT_THAT(
+      testing::Printed{.out = out.steps}.lines(),
+      ElementsAre(HasSubstr("--profile"), HasSubstr("`varve journal close OLD`"),
+                  AllOf(HasSubstr("\"file:///data/journal\""), HasSubstr("\"/data/images\",")),
+                  AllOf(HasSubstr("operator's profile"), HasSubstr("client's profile")),
+                  HasSubstr("a new target"),
+                  AllOf(HasSubstr("close OLD --remove"),
+                        HasSubstr("Never name file:///data/journal there"))));
+}
+
+TEST(RemainingSteps, print_the_values_of_keys_as_strings_of_toml) {
+  NotingWatcher out;
+  print_steps_after_restore(out, R"(/a"b\c/journal)", "");
+  EXPECT_THAT(out.steps, HasSubstr(R"(set journal = "file:///a\"b\\c/journal" in)"));
+  EXPECT_THAT(out.steps, HasSubstr(R"(Set journal = "file:///a\"b\\c/journal" in)"));
+  EXPECT_THAT(out.steps, HasSubstr(R"(to "/a\"b\\c/images",)"));
 }
 
 TEST(RemainingSteps, of_a_move_keep_the_images_and_quote_the_old_address) {

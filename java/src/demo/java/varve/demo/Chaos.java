@@ -31,7 +31,7 @@ public final class Chaos {
   private void run() throws Exception {
     String backup = cluster.directory.resolve("backup").toString();
     for (String host : cluster.hosts) {
-      cluster.addToReplicaSection(host, "backup = \"" + backup + "\"");
+      cluster.addToReplicaSection(host, "backup = " + Cluster.toml(backup));
       start(host);
     }
     cluster.format();

@@ -55,21 +55,35 @@ final class Cluster {
     if (setUp.equals("pair")) {
       Path arbiter = Files.createDirectory(directory.resolve("arbiter"));
       for (String host : hosts) {
-        addToReplicaSection(host, "arbiter = \"shared://" + arbiter + "\"");
+        addToReplicaSection(host, "arbiter = " + toml("shared://" + arbiter));
       }
     }
   }
 
   private void writeFilesForStore(String store) throws IOException {
     check(store != null, "set VARVE_TEST_STORE to an address such as zk://127.0.0.1:2181/demo");
-    String journal = "journal = \"" + store + "\"";
+    String journal = "journal = " + toml(store);
     Files.createDirectory(profile.getParent());
     Files.write(profile, Arrays.asList(journal));
     for (String host : hosts) {
       Path home = Files.createDirectory(file(host).getParent());
-      String own = String.format("name = \"%s\"%ndir = \"%s/data\"%nhttp = \"\"", host, home);
+      String own =
+          String.format("name = %s%ndir = %s%nhttp = \"\"", toml(host), toml(home + "/data"));
       Files.write(file(host), Arrays.asList(journal, own, "[replica]", "listen = \"127.0.0.1:0\""));
     }
+  }
+
+  /** Returns a string of TOML, with its quotes. */
+  static String toml(String text) {
+    StringBuilder quoted = new StringBuilder("\"");
+    for (char c : text.toCharArray()) {
+      if (c == '"' || c == '\\' || Character.isISOControl(c)) {
+        quoted.append(String.format("\\u%04x", (int) c));
+      } else {
+        quoted.append(c);
+      }
+    }
+    return quoted.append('"').toString();
   }
 
   static void check(boolean condition, String otherwise) {
