@@ -8,6 +8,7 @@
 #include "tools/log/commands.h"
 #include "tools/log/log_importer.h"
 #include "tools/log/text_pattern.h"
+#include "tools/view/epoch_option.h"
 #include "tools/view/filter_check.h"
 #include "tools/view/import.h"
 #include "tools/view/view_command.h"
@@ -73,9 +74,11 @@ void add_view_import(CLI::App& group, Command& chosen) {
                    "refuse a larger entry; default: 160MiB")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->type_name("SIZE");
-  if (options->kind == "log")
+  if (options->kind == "log") {
     command->add_flag("--fix-txids", options->fix_txids,
                       "number the transactions anew, after some were removed or added");
+    add_epoch_above(*command, options->epoch_above);
+  }
   const ViewWork view =
       telling([options](Viewer& viewer) { return import_from(viewer, *options); });
   command->final_callback(

@@ -135,7 +135,9 @@ MakeImporter importer_of(const std::string& kind) {
 
 Printed import_into(SimWorld& world, const std::string& kind, std::string_view text) {
   return view_in(world, {}, [&](Viewer& viewer) {
-    return import_files(viewer, in_pieces(text), {kind, "/new"}, importer_of(kind));
+    return import_files(viewer, in_pieces(text),
+                        {.kind = kind, .directory = "/new", .epoch_above = Epoch{1}},
+                        importer_of(kind));
   });
 }
 
@@ -476,7 +478,8 @@ class ImportScenario final : public CrashScenario {
   Task<Result<void>> run_import(SimWorld& world) {
     StandardOutput nowhere(-1);
     const ViewOptions none;
-    const ImportOptions options{exported_.kind, "/new"};
+    const ImportOptions options{
+        .kind = exported_.kind, .directory = "/new", .epoch_above = Epoch{1}};
     Viewer viewer(world.seams(), none, nowhere, nowhere);
     CO_TRY(co_await import_files(viewer, in_pieces(exported_.json), options,
                                  importer_of(exported_.kind)));

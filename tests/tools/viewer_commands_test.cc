@@ -63,7 +63,7 @@ class ViewerCommands : public ::testing::Test {
   void expect_same_log(const std::string& place) const {
     EXPECT_EQ(shell(fmt::format(R"(for form in json xml; do
       varve log export --secrets --$form -o log.$form '{0}'
-      rm -rf copy; varve log import log.$form copy | grep -c 'the same'
+      rm -rf copy; varve log import --epoch-above 1 log.$form copy | grep -c 'the same'
       diff -r -x reserve -x '*.tmp' '{0}/journal' copy
     done)",
                                 place)),
@@ -449,7 +449,7 @@ TEST_F(ViewerCommands, a_zero_byte_in_a_key_does_not_part_it) {
   EXPECT_THAT(shell("varve image check stars"), HasSubstr(" 0 findings"));
 }
 
-TEST_F(ViewerCommands, a_question_by_time_tells_of_a_clock_that_went_back) {
+TEST_F(ViewerCommands, a_question_by_time_copes_with_a_clock_that_went_back) {
   store_five();
   const auto replay = [this](const std::string& log) {
     return shell("varve replay --to 2100-01-01 -o past_" + log + " " + log);
@@ -458,7 +458,18 @@ TEST_F(ViewerCommands, a_question_by_time_tells_of_a_clock_that_went_back) {
   shell(R"(varve log export --secrets rm -o log
     line=$(grep -n -m1 'job 3' log | cut -d: -f1)
     sed $((line - 1))'s/"wall_us":[0-9]*/"wall_us":5000000000000000/' log | varve log import - stepped)");
-  EXPECT_THAT(replay("stepped"), ContainsRegex("clock went back.* of 2128-.*name a txid"));
+  EXPECT_THAT(replay("stepped"), ContainsRegex("clock went back.*name a txid"));
+  EXPECT_EQ(shell("ls past_stepped"), shell("ls past_rm"));
+  const std::string count = " stepped 2>/dev/null | grep -c 'job [0-9]' || true";
+  EXPECT_EQ(shell("varve log cat --to 2100-01-01" + count), shell("varve log cat" + count));
+  EXPECT_EQ(shell("varve log cat --from 2100-01-01" + count), "0\n");
+}
+
+TEST_F(ViewerCommands, an_imported_journal_repeats_no_epoch) {
+  store_five();
+  shell("mkdir new; varve log export --secrets rm | varve log import - new/journal");
+  EXPECT_THAT(shell("varve journal fence file://$PWD/new/journal"),
+              ContainsRegex("epoch [0-9]{13}"));
 }
 
 TEST_F(ViewerCommands, a_text_is_no_formula_in_a_table) {

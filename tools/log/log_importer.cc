@@ -15,6 +15,7 @@
 #include "editlog/format/txid_limit.h"
 #include "editlog/recovery/log_identity.h"
 #include "editlog/segment/segment_output.h"
+#include "journal/epoch_floor.h"
 #include "library/json/element.h"
 #include "tools/log/renumbering.h"
 #include "tools/view/control_printer.h"
@@ -144,7 +145,8 @@ constexpr std::uint64_t kSegmentFileBytesMax = 32ull << 30;  // above every writ
 
 class LogImporter final : public Importer {
  public:
-  LogImporter(NewFiles& files, bool fix_txids) : files_(files), fix_txids_(fix_txids) {}
+  LogImporter(NewFiles& files, ImportOptions options)
+      : files_(files), options_(std::move(options)) {}
 
   Task<Result<void>> begin(const Element& head) override { co_return read_head(head); }
 
@@ -160,6 +162,10 @@ class LogImporter final : public Importer {
     CO_TRY(co_await finish_segment());
     if (!slot_) co_return last_.digest;
     if (slot_->state.mark != old_mark_) slot_->state.growing = 0;
+    // The exported journal may have gone on. A log without a promise is a backup, and must stay
+    // one.
+    if (Epoch& promised = slot_->state.promised; promised != Epoch())
+      promised = epoch_floor(promised, options_.epoch_above, options_.wall_us);
     const std::string slot = encode_slot(slot_->state, slot_->sequence);
     const std::string version = encode_version(version_of(slot_->state));
     CO_TRY(co_await files_.add(std::string(kSlotsFile), slot + slot));
@@ -178,7 +184,7 @@ class LogImporter final : public Importer {
                           .previous = fields.digest("previous")};
     fields.expect(start.first.value > 0, "first_txid", "at least 1");
     namespace_ = start.namespace_id;
-    frames_.emplace(start, fix_txids_);
+    frames_.emplace(start, options_.fix_txids);
     if (!fields.has("slot")) return fields.result();
     const std::string slot = fields.bytes("slot");
     fields.expect(slot.size() == kSlotBytes, "slot", "4096 bytes");
@@ -234,7 +240,7 @@ class LogImporter final : public Importer {
   }
 
   NewFiles& files_;
-  const bool fix_txids_;
+  const ImportOptions options_;
   Uuid namespace_;
   std::optional<DecodedSlot> slot_;
   LogPosition old_mark_;
@@ -247,7 +253,7 @@ class LogImporter final : public Importer {
 }  // namespace
 
 kj::Own<Importer> log_importer(NewFiles& files, const ImportOptions& options) {
-  return kj::heap<LogImporter>(files, options.fix_txids);
+  return kj::heap<LogImporter>(files, options);
 }
 
 }  // namespace varve

@@ -126,7 +126,7 @@ Task<Result<void>> verify_backup(JournalConsole& console, std::string backup, st
   CO_TRY(co_await print_spans(console, all));
   const RestoreTarget nowhere;
   CO_ASSIGN_OR_RETURN(const RepairPlan plan,
-                      plan_restore(all, nowhere, std::nullopt, console.seams().random));
+                      plan_restore(all, nowhere, std::nullopt, console.seams().random, 0));
   console.step(fmt::format("{} restores the state of txid {}", backup, plan.chain.end.txid.value));
   CO_TRY(co_await print_rule(console, url));
   if (journal.empty()) co_return ok();

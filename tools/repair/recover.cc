@@ -253,7 +253,8 @@ Task<Result<void>> fence_writers(JournalConsole& console, const RecoverOptions& 
   CO_ASSIGN_OR_RETURN(const JournalUrl url, typed_journal(options.place));
   CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(seams.disk, url, options.images));
   CO_ASSIGN_OR_RETURN(const Inventory now, co_await take_inventory(console, folders, options.from));
-  CO_ASSIGN_OR_RETURN(const RepairPlan again, plan_recovery(now, options.choices, seams.random));
+  CO_ASSIGN_OR_RETURN(const RepairPlan again,
+                      plan_recovery(now, options.choices, seams.random, seams.clock.wall_us()));
   if (again.chain.end != plan.chain.end || again.lost_upto != plan.lost_upto)
     co_return fail(in_use);
   co_return ok();
@@ -278,8 +279,9 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
                                    const JournalFolders& folders) {
   CO_ASSIGN_OR_RETURN(const Inventory all, co_await take_inventory(console, folders, options.from));
   if (options.images.empty()) CO_TRY(check_guessed_images(all));
-  CO_ASSIGN_OR_RETURN(const RepairPlan plan,
-                      plan_recovery(all, options.choices, console.seams().random));
+  CO_ASSIGN_OR_RETURN(
+      const RepairPlan plan,
+      plan_recovery(all, options.choices, console.seams().random, console.seams().clock.wall_us()));
   if (!plan.needed) {
     console.step(fmt::format("{} needs no recovery: it is whole up to txid {}", folders.home,
                              plan.chain.end.txid.value));
@@ -288,7 +290,8 @@ Task<Result<void>> plan_and_repair(JournalConsole& console, const RecoverOptions
   if (plan.founder) CO_TRY(co_await check_majority_is_lost(console.seams(), all));
   const std::vector<std::string> lines = plan_lines(all, plan);
   for (const std::string& line : lines) console.step(line);
-  if (plan.founder && options.choices.epoch_above == Epoch()) console.note(note_on_epochs(plan));
+  if (!plan.one_of_several && options.choices.epoch_above == Epoch())
+    console.note(note_on_epochs(plan));
   CO_TRY(co_await preview_dropped(console, all, plan));
   CO_TRY(confirm(console, options,
                  plan.founder ? fmt::format("lineage {}", plan.slots.lineage) : "recover"));

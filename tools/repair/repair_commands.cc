@@ -18,6 +18,7 @@
 #include "tools/console/file_access.h"
 #include "tools/repair/backup.h"
 #include "tools/repair/recover.h"
+#include "tools/view/epoch_option.h"
 #include "tools/view/journal_run.h"
 #include "tools/view/remaining_steps.h"
 
@@ -78,17 +79,6 @@ void add_image_folder(CLI::App& command, std::string& folder, const std::string&
     return !folder.empty();
   };
   command.add_option("--images", parse, description)->type_name("DIR");
-}
-
-void add_epoch_above(CLI::App& command, Epoch& above) {
-  // JSON has exact numbers up to 53 bits, and later elections need room.
-  const auto parse = [&above](const CLI::results_t& words) {
-    above.value = parse_decimal<std::uint64_t>(words.back()).value_or(UINT64_MAX);
-    return above.value <= std::uint64_t{1} << 52;
-  };
-  command
-      .add_option("--epoch-above", parse, "the highest epoch that the lost journal can have used")
-      ->type_name("N");
 }
 
 void add_recover(CLI::App& app, Command& chosen) {
@@ -190,7 +180,7 @@ void add_backup(CLI::App& app, Command& chosen) {
           .add_option_function<unsigned>(
               "--images-kept", [&options](unsigned count) { options.images_kept = count; },
               "keep at least this many images, and the log after the oldest; the backup stores "
-              "this rule, and a new one with --follow or in a store has 24")
+              "this rule; default with --follow or --history: 24")
           ->check(CLI::Range(1, 10'000))
           ->type_name("N");
   CLI::Option* history =
@@ -201,7 +191,7 @@ void add_backup(CLI::App& app, Command& chosen) {
                 options.history = std::chrono::seconds(seconds);
               },
               "keep all that a restore of any moment of this time needs; the backup stores this "
-              "rule, and a new one without --images-kept has 7d")
+              "rule; default with --follow or --images-kept: 7d")
           ->check(CLI::Range(std::int64_t{0}, kBackupHistoryMax.count()))
           ->type_name("SECONDS");
   command

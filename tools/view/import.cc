@@ -101,6 +101,7 @@ Task<Result<void>> import_files(Viewer& viewer, TextSource source, ImportOptions
       },
       options.limit);
   NewFiles files(*directory);
+  options.wall_us = viewer.seams().clock.wall_us();
   const Result<bool> same =
       co_await write_entries(viewer.seams().workers, entries, files, options, make_importer);
   if (!same) {

@@ -1,6 +1,7 @@
 // `varve log import` and `varve image import`: write the files of an export into a directory.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/task.h"
@@ -15,6 +16,8 @@ struct ImportOptions {
   std::string directory;   // missing or empty
   bool fix_txids = false;  // numbers the transactions of a log anew, without gaps
   EntryLimit limit = {};
+  Epoch epoch_above{};        // of a log: see epoch_floor()
+  std::uint64_t wall_us = 0;  // import_files() sets it
 };
 
 // `files` outlives the importer.

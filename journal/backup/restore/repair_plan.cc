@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
 #include "editlog/verify/recovery_record.h"
+#include "journal/epoch_floor.h"
 #include "journal/shared/shared_epochs.h"
 
 namespace varve {
@@ -237,6 +238,21 @@ Result<void> fit_into(const Vacancy& place, const Inventory& all, RepairPlan& pl
                           plan.chain.end.txid.value, needed, budget));
 }
 
+// The epoch of a restore depends on the time, and a run that continues an interrupted restore must
+// write the same frames. That run finds only the namespace. So the namespace holds the milliseconds
+// of the first run, as a UUID of version 7 does.
+constexpr int kRandomBitsBesideDate = 20;
+
+Uuid dated_namespace(Random& random, std::uint64_t wall_us) {
+  Uuid id = random.uuid();
+  id.high = (wall_us / 1000) << kRandomBitsBesideDate | id.high >> (64 - kRandomBitsBesideDate);
+  return id;
+}
+
+std::uint64_t date_of_namespace(Uuid id) {
+  return (id.high >> kRandomBitsBesideDate) * 1000;
+}
+
 // By this disk a later run knows what the same restore has left.
 Uuid disk_of_restore(Uuid namespace_id, LineageId from, std::optional<TxId> to) {
   const std::array<std::uint64_t, 6> key = {
@@ -262,7 +278,7 @@ std::string RepairPlan::adapted(const std::string& configuration) const {
 }
 
 Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& choices,
-                                 Random& random) {
+                                 Random& random, std::uint64_t wall_us) {
   const bool home = is_only_home(all);
   ChainRules rules{.one_of_several = !home && !choices.new_lineage, .skip_lost = choices.skip_lost};
   const auto refuse = [&](const char* why) {
@@ -290,7 +306,7 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
     return fail(ErrorCode::kDamaged,
                 plan.error().text() +
                     "; name the folder of the images with --images, or another copy with --from");
-  plan->slots.promised = std::max(plan->slots.promised, choices.epoch_above);
+  plan->slots.promised = epoch_floor(plan->slots.promised, choices.epoch_above, wall_us);
   if (rules.one_of_several) {
     stay_a_copy(all, *plan);
   } else if (choices.new_lineage || plan->lost_upto || end_is_unknown(all) ||
@@ -309,13 +325,13 @@ Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& ch
 
 std::string note_on_epochs(const RepairPlan& plan) {
   return fmt::format(
-      "epochs continue above {}, and the lost journal may have used higher ones; if they are your "
-      "fencing tokens, give the highest one to --epoch-above",
+      "epochs continue above {}, so that no fencing token repeats; --epoch-above chooses another "
+      "number",
       plan.slots.promised.value);
 }
 
 Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& target,
-                                std::optional<TxId> to, Random& random) {
+                                std::optional<TxId> to, Random& random, std::uint64_t wall_us) {
   ASSIGN_OR_RETURN(RepairPlan plan, plan_chain(all, {.end_max = to.value_or(TxId{UINT64_MAX})}));
   const TxId end = plan.chain.end.txid;
   // With `to` the log may end earlier only because a frame is restored whole or not at all.
@@ -333,12 +349,14 @@ Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& targe
                             "it: restore that state with --to {1}",
                             all.folders.home, end.value));
   plan.lost_upto.reset();
-  plan.slots.promised = std::max(plan.slots.promised, target.epoch_above);
   plan.target = target.folders;
   plan.repeatable = target.beyond.has_value();
   const Vacancy place = target.beyond.value_or(Vacancy());
   if (target.beyond) TRY(fit_into(place, all, plan));
-  const Uuid namespace_id = place.unfinished ? place.unfinished->namespace_id : random.uuid();
+  const Uuid namespace_id =
+      place.unfinished ? place.unfinished->namespace_id : dated_namespace(random, wall_us);
+  plan.slots.promised =
+      epoch_floor(plan.slots.promised, target.epoch_above, date_of_namespace(namespace_id));
   found_anew(plan, {namespace_id, 0}, "", disk_of_restore(namespace_id, all.id, to));
   if (place.unfinished && !same_frame(place.unfinished->start.position, plan.slots.start.position))
     return fail(ErrorCode::kExists,

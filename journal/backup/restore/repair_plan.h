@@ -41,8 +41,7 @@ struct RepairPlan {
   std::string adapted(const std::string& configuration) const;
 };
 
-// For a plan with a founder: which epochs follow, and what to do if the lost journal had higher
-// ones.
+// Tells the operator which epochs follow.
 std::string note_on_epochs(const RepairPlan& plan);
 
 struct RecoveryChoices {
@@ -53,7 +52,7 @@ struct RecoveryChoices {
 };
 
 Result<RepairPlan> plan_recovery(const Inventory& all, const RecoveryChoices& choices,
-                                 Random& random);
+                                 Random& random, std::uint64_t wall_us);
 
 struct RestoreTarget {
   JournalFolders folders;
@@ -63,6 +62,6 @@ struct RestoreTarget {
 
 // Without `to` it refuses a backup that has lost transactions, or may have.
 Result<RepairPlan> plan_restore(const Inventory& all, const RestoreTarget& target,
-                                std::optional<TxId> to, Random& random);
+                                std::optional<TxId> to, Random& random, std::uint64_t wall_us);
 
 }  // namespace varve

@@ -71,8 +71,9 @@ Task<Result<void>> restore_into(WorkContext& context, const RestoreOptions& opti
   BackupReading wanted{options.to, options.to_wall_us, options.archived};
   CO_ASSIGN_OR_RETURN(const Inventory all, co_await read_backup(context, from, wanted));
   const JournalFolders& backup = all.folders;
-  CO_ASSIGN_OR_RETURN(const RepairPlan plan,
-                      plan_restore(all, place, wanted.to, context.seams().random));
+  CO_ASSIGN_OR_RETURN(
+      const RepairPlan plan,
+      plan_restore(all, place, wanted.to, context.seams().random, context.seams().clock.wall_us()));
   const std::vector<std::string> lines(
       1, fmt::format("restored the state of txid {} from {} (namespace {}, lineage {})",
                      plan.chain.end.txid.value, backup.home, to_hex(all.id.namespace_id),

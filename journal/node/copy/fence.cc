@@ -2,12 +2,16 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "journal/epoch_floor.h"
 
 namespace varve {
 namespace {
 
-// One wild number must not use the epochs up.
+// One wild number must not use the epochs up. But a restore may leap up to kEpochFloorMax, and a
+// new copy of that journal has seen only the epochs before the leap.
 constexpr std::uint64_t kEpochLeapMax = std::uint64_t{1} << 32;
 
 }  // namespace
@@ -19,7 +23,7 @@ std::optional<Error> Fence::objection(Epoch epoch, Uuid writer) const {
   if (epoch == epoch_ && writer != writer_)
     return Error(ErrorCode::kFenced,
                  fmt::format("epoch {} is promised to another writer", epoch.value));
-  if (epoch.value > epoch_.value + kEpochLeapMax)
+  if (epoch.value > std::max(epoch_, kEpochFloorMax).value + kEpochLeapMax)
     return Error(ErrorCode::kRefused,
                  fmt::format("epoch {} is too far above {}, the highest promised", epoch.value,
                              epoch_.value));

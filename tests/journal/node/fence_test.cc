@@ -30,7 +30,7 @@ TEST_F(FenceTest, shuts_out_older_epochs_and_other_writers_of_the_same) {
 }
 
 TEST_F(FenceTest, refuses_an_epoch_that_leaps) {
-  const std::uint64_t highest = 5 + (std::uint64_t{1} << 32);
+  const std::uint64_t highest = (std::uint64_t{1} << 52) + (std::uint64_t{1} << 32);
   EXPECT_EQ(objection(highest, kSecondWriter), ErrorCode::kExists);
   EXPECT_EQ(objection(highest + 1, kSecondWriter), ErrorCode::kRefused);
 }

@@ -169,7 +169,7 @@ TEST_F(NodeBadInput, an_old_epoch_and_another_writer_of_the_same_one_are_fenced_
 }
 
 TEST_F(NodeBadInput, an_epoch_that_leaps_is_refused) {
-  const std::uint64_t leap = (std::uint64_t{1} << 32) + 1;
+  const std::uint64_t leap = (std::uint64_t{1} << 52) + (std::uint64_t{1} << 32) + 1;
   EXPECT_EQ(refusal_of(wire::Request(wire::PromiseRequest{Epoch{leap}, {1, 1}, true})),
             ErrorCode::kRefused);
   EXPECT_EQ(refusal_of(wire::Request(wire::PromiseRequest{Epoch{~std::uint64_t{0}}, {1, 1}, true})),

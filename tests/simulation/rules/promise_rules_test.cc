@@ -47,7 +47,7 @@ TEST_F(PromiseRules, an_epoch_is_granted_to_one_writer) {
 // As after a restore, or for a new member.
 class NewCopyOfAnOldJournal : public RuleCluster {
  protected:
-  static constexpr std::uint64_t kOldEpoch = std::uint64_t{5} << 32;
+  static constexpr std::uint64_t kOldEpoch = (std::uint64_t{1} << 52) + (std::uint64_t{5} << 32);
   void SetUp() override {
     cluster_.start_all(3);
     start_ = {TxId{100}, Epoch{kOldEpoch}, {1, 2}};

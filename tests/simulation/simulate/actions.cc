@@ -457,7 +457,9 @@ void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bo
   RestoreOptions options{.backup = backup.address,
                          .place = stage.site->address(),
                          .to = backup.to,
-                         .by = "the operator"};
+                         .by = "the operator",
+                         .epoch_above = backup.epoch_above};
+  const Epoch used = stage.history.highest_epoch();
   if (stage.site->has(kFileServer)) options.images = stage.host(0).images();
   options.scratch = [&stage] {
     std::string scratch = "/op/" + stage.new_name("scratch");
@@ -481,6 +483,9 @@ void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bo
   stage.heal();
   stage.start_programs();
   stage.settle();
+  if (const Host* active = stage.leader())
+    demand(active->reign() > used,
+           fmt::format("the restored journal does not go on above epoch {}", used.value));
 }
 
 }  // namespace varve::sim

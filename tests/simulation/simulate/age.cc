@@ -82,7 +82,7 @@ void begin_with_an_old_journal(Stage& stage) {
   const Result<void> saved =
       stage.world.wait(save_old_state(stage, backup + "/images", end, caller));
   if (!saved) throw Violation{saved.error().text()};
-  restore_backup(stage, {backup, TxId(), end.txid}, stage.plan.journal(), false);
+  restore_backup(stage, {backup, TxId(), end.txid, epoch}, stage.plan.journal(), false);
   demand(stage.history.last_txid() > end.txid, "the restore has not kept the txid");
   stage.await("nobody leads", [&stage] { return stage.leader() != nullptr; });
   demand(stage.leader()->reign() > epoch, "the restore has not kept the epoch");

@@ -84,6 +84,7 @@ class History {
   bool may_show(TxId txid, StateMark state) const;
   // The state behind that transaction of the log.
   StateMark state_at(TxId txid) const;
+  Epoch highest_epoch() const { return epochs_.empty() ? Epoch() : *epochs_.rbegin(); }
   std::uint64_t reigns() const { return reigns_; }
 
  private:

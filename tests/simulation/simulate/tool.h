@@ -36,6 +36,7 @@ struct Restorable {
   std::string address;
   TxId promised;  // the restored journal must have all up to here
   std::optional<TxId> to;
+  Epoch epoch_above{};
 };
 // Ends all programs, and goes on with a journal of that kind from that backup.
 void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bool disturbed);
