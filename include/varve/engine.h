@@ -101,9 +101,9 @@ struct Options {
   // The lease of a journal that this process makes on a store. 0: the usual one of that store.
   std::chrono::milliseconds store_lease{0};
   StoreOpener stores;  // the program's own stores; may be empty
-  // The backup keeps at least this many images, and the log behind the oldest of them. The backup
-  // stores its rule, and only another value than 24 changes that.
-  std::uint32_t backup_images_kept = 24;  // 1 .. 10,000
+  // The backup keeps at least this many images, and the log behind the oldest of them. Not set: as
+  // the backup has stored it; a new backup has 24.
+  std::optional<std::uint32_t> backup_images_kept;  // 1 .. 10,000
 
   // For a quorum of two nodes: the store that decides which copy goes on when the other is away.
   // "zk://h1:2181,h2:2181,h3:2181/varve/rm", "s3://...", "hdfs://...", "shared:///DIRECTORY", or a
@@ -124,7 +124,7 @@ struct Options {
   bool create_if_missing = true;
 
   // The backup keeps all that a restore of any moment of this time needs. Not set: as the backup
-  // has stored it; a new backup has seven days, or none when backup_images_kept is changed.
+  // has stored it; a new backup has seven days.
   std::optional<std::chrono::seconds> backup_history;  // 0 .. 100 years
 
   // Tells one build of the program from another, for accept_changed_replay and for the count of

@@ -3,17 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
 #include "base/result.h"
 #include "editlog/format/sealed_text.h"
-#include "varve/engine.h"
 
 namespace varve {
 namespace {
 
 constexpr std::string_view kTakenPrefix = "taken_";
+constexpr std::uint32_t kDefaultBackupImages = 24;
 constexpr std::chrono::seconds kDefaultBackupHistory = std::chrono::days(7);
 
 // "taken_<txid>_<time>" says that the backup had the image of that txid at that time.
@@ -25,6 +26,10 @@ std::optional<std::pair<TxId, std::uint64_t>> parse_taken(std::string_view name)
   const auto wall_us = parse_stored_number(name.substr(bar + 1));
   if (!txid || !wall_us) return std::nullopt;
   return std::pair(TxId{*txid}, *wall_us);
+}
+
+std::uint64_t saturating_difference(std::uint64_t from, std::uint64_t less) {
+  return from > less ? from - less : 0;
 }
 
 }  // namespace
@@ -57,47 +62,69 @@ Task<Result<void>> BackupRetention::settle(StoredLog& log, bool lasts) {
   co_return ok();
 }
 
-// Chooses the rule when none is stored: the rule is lost, the backup is new, or an older release
-// has made the backup. The default rule keeps all existing images, because an operator may have
-// asked for that many.
+// Chooses the rule when none is stored: the rule is lost, the backup is new, or it has been made by
+// hand. The default rule keeps all existing images, because an operator may have asked for that
+// many.
 Task<Result<std::optional<BackupRule>>> BackupRetention::unstored_rule(StoredLog& log, bool lasts) {
   CO_ASSIGN_OR_RETURN(const std::optional<BackupNote> note,
                       co_await read_backup_note(log.objects()));
   if (note && note->rule) co_return note->rule;
   if (rule_) co_return rule_;
-  const bool is_older = names_.empty() && log.tip() != log.version().start.position;
-  if (is_older && !lasts && !has_wish()) co_return std::optional<BackupRule>();
+  if (!lasts && !has_wish()) co_return std::optional<BackupRule>();
   CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> held, co_await log.images().list());
-  BackupRule rule;
-  rule.images_kept =
-      std::max(Options().backup_images_kept, static_cast<std::uint32_t>(held.size()));
-  if (!is_older && wished_images_ == 0) rule.history = kDefaultBackupHistory;
-  co_return std::optional(rule);
+  const auto images = std::max(kDefaultBackupImages, static_cast<std::uint32_t>(held.size()));
+  co_return std::optional(BackupRule{images, kDefaultBackupHistory});
 }
 
-// Returns how many images the rule's `history` needs: those taken within that time, and one more.
-// An image without a recorded time counts as taken now, and that time is recorded.
-Task<Result<std::size_t>> BackupRetention::images_for_history(StoredObjects& objects,
-                                                              std::vector<StoredImage> held) {
-  const auto history_us =
-      static_cast<std::uint64_t>(std::chrono::microseconds(rule_->history).count());
-  if (history_us == 0) co_return std::size_t{1};
-  std::map<TxId, std::uint64_t> taken;
+// Fills taken_at_ for the images in `held`, which has the newest image first. An image without a
+// recorded time counts as taken now, and that time is recorded.
+//
+// The wall clock gives an image its age only when this process first sees the image. The monotonic
+// clock counts from then on. A step of the wall clock looks like a long interval between two
+// recorded times, so the longest interval since the image does not count (R137).
+Task<Result<void>> BackupRetention::date_images(StoredObjects& objects,
+                                                const std::vector<StoredImage>& held) {
+  using std::chrono::microseconds;
+  std::map<TxId, std::uint64_t> recorded;
   for (const std::string& name : names_)
-    if (const auto found = parse_taken(name)) taken.insert(*found);
-  const std::uint64_t now_us = objects.seams().clock.wall_us();
-  std::size_t young = 0;
+    if (const auto found = parse_taken(name)) recorded[found->first] = found->second;
+  const Clock& clock = objects.seams().clock;
+  const std::uint64_t now_us = clock.wall_us();
+  const std::chrono::nanoseconds now = clock.since_boot();
+  std::map<TxId, std::chrono::nanoseconds> dated;
+  std::uint64_t later_us = now_us;
+  std::uint64_t longest_us = 0;
   for (const StoredImage& image : held) {
-    const auto known = taken.emplace(image.position.txid, now_us);
-    if (known.first->second + history_us <= now_us) break;
-    ++young;
-    if (!known.second) continue;
-    const std::string name =
-        fmt::format("{}/{}{}_{}", kRetentionFolder, kTakenPrefix,
-                    stored_number(image.position.txid.value), stored_number(now_us));
+    const TxId txid = image.position.txid;
+    const auto entry = recorded.emplace(txid, now_us);
+    const std::uint64_t taken_us = entry.first->second;
+    longest_us = std::max(longest_us, saturating_difference(later_us, taken_us));
+    later_us = taken_us;
+    const std::uint64_t age_us = saturating_difference(now_us, taken_us + longest_us);
+    const auto known = taken_at_.find(txid);
+    dated[txid] = known != taken_at_.end()
+                      ? known->second
+                      : now - std::min<microseconds>(microseconds(age_us), kBackupHistoryMax);
+    if (!entry.second) continue;
+    const std::string name = fmt::format("{}/{}{}_{}", kRetentionFolder, kTakenPrefix,
+                                         stored_number(txid.value), stored_number(now_us));
     const Result<void> made = co_await objects.create(name, as_bytes("taken\n"));
     if (!made && made.error().code() != ErrorCode::kNoSpace) co_return fail(made.error());
   }
+  taken_at_ = std::move(dated);
+  co_return ok();
+}
+
+// Returns how many images the rule's `history` needs: those taken within that time, and one more.
+Task<Result<std::size_t>> BackupRetention::images_for_history(StoredObjects& objects,
+                                                              std::vector<StoredImage> held) {
+  if (rule_->history.count() == 0) co_return std::size_t{1};
+  CO_TRY(co_await date_images(objects, held));
+  const std::chrono::nanoseconds begin = objects.seams().clock.since_boot() - rule_->history;
+  // An image that follows a young image is young too, whatever time it has recorded.
+  const auto first_young =
+      std::ranges::find_if(taken_at_, [begin](const auto& image) { return image.second > begin; });
+  const auto young = static_cast<std::size_t>(std::distance(first_young, taken_at_.end()));
   co_return young + 1;
 }
 

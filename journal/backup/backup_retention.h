@@ -1,8 +1,8 @@
 // Removes the old history of a backup in a store. Only the retention rule that is stored in the
 // backup decides what is removed (B10), and the log after the oldest image always stays (B4). In
 // each round, settle() reads that rule and stores the operator's changes. Then remove_old() finds
-// the oldest image that the rule keeps, and removes the images and the log below it. The rules B4
-// and B10 are in docs/internals/backup-protocol.md.
+// the oldest image that the rule keeps, and removes the images and the log below it. The rules are
+// in docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One task at a time, which may be dropped at any step.
 // Durable: a rule, or the time at which an image was taken, when the task that stores it resolves.
@@ -25,9 +25,9 @@ class BackupRetention {
       : wished_images_(images_kept), wished_history_(history) {}
 
   // Reads the rule, and stores it if it is new, was lost, or is changed by the operator. Each
-  // process stores its changes only once, so the latest change wins. A backup of an older release
-  // has no rule, and gets the default one only if the operator asks for a change or `lasts` is set.
-  // `lasts` means that this process will make more rounds.
+  // process stores its changes only once, so the latest change wins. A backup without a rule gets
+  // the default rule only if the operator asks for a change or `lasts` is set. `lasts` means that
+  // this process will make more rounds.
   Task<Result<void>> settle(StoredLog& log, bool lasts);
   // The rule as of the last settle(). nullopt: there is no rule, so nothing is removed.
   const std::optional<BackupRule>& rule() const { return rule_; }
@@ -37,6 +37,7 @@ class BackupRetention {
  private:
   bool has_wish() const { return wished_images_ > 0 || wished_history_; }
   Task<Result<std::optional<BackupRule>>> unstored_rule(StoredLog& log, bool lasts);
+  Task<Result<void>> date_images(StoredObjects& objects, const std::vector<StoredImage>& held);
   Task<Result<std::size_t>> images_for_history(StoredObjects& objects,
                                                std::vector<StoredImage> held);
   Task<Result<TxId>> oldest_kept(StoredLog& log);
@@ -46,6 +47,8 @@ class BackupRetention {
   std::optional<BackupRule> rule_;
   StoreNames names_;  // in the folder "retention", as settle() has listed them
   TxId cleared_;      // nothing below this image is left to remove
+  // When the backup had each image at the latest, by Clock::since_boot().
+  std::map<TxId, std::chrono::nanoseconds> taken_at_;
 };
 
 }  // namespace varve

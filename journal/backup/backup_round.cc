@@ -50,10 +50,20 @@ Task<Result<void>> BackupRound::copy_image(TxId least, bool is_needed) {
   search.least = least;
   search.is_needed = is_needed;
   const Result<SourceImage> image = co_await newest_good_image(seams_, source_, search);
-  if (image) co_return co_await layout_.add_image(*image);
+  if (image) co_return co_await store_image(*image);
   if (is_needed || image.error().code() != ErrorCode::kNotFound ||
       image.error().cause() == ErrorCause::kPurged)
     co_return fail(image.error());
+  co_return ok();
+}
+
+Task<Result<void>> BackupRound::store_image(const SourceImage& image) {
+  const std::string what =
+      fmt::format("the image of txid {} from {}", image.position().txid.value, image.file->path());
+  watcher_.progress("copying " + what);
+  const Result<void> added = co_await layout_.add_image(image);
+  if (!added) co_return fail(added.error().within("copying " + what));
+  watcher_.step("copied " + what);
   co_return ok();
 }
 

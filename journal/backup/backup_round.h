@@ -63,6 +63,7 @@ class BackupRound {
  private:
   Task<Result<void>> secure_start();
   Task<Result<void>> copy_image(TxId least, bool is_needed);
+  Task<Result<void>> store_image(const SourceImage& image);
 
   Seams seams_;
   JournalSource& source_;

@@ -3,24 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/backup/backup_directory.h"
 #include "journal/backup/backup_mend.h"
-#include "journal/kinds/journal_folders.h"
 #include "journal/view/stored_view.h"
 #include "store/store_address.h"
 
 namespace varve {
 namespace {
-
-bool belongs_to_backup(std::string_view name) {
-  constexpr std::array<std::string_view, 10> kNames = {
-      kVersionObject, kBackupNoteObject, kTailFolder,  kSegmentsFolder,  kStoredImagesFolder,
-      kPartsFolder,   "probe",           "lost+found", kRetentionFolder, "damaged"};
-  return name.starts_with('.') || std::ranges::count(kNames, name) > 0;
-}
 
 // True if `name` is a purge mark of this log. The mark may be above the log's start: a purge that
 // finds its segments gone has already created the mark, but does not move the start.
@@ -60,7 +52,11 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
       co_return read;
     }
   }
-  CO_TRY(co_await check_directory());
+  const std::string& path = place_.store.path;
+  bool has_old_log = false;
+  if (place_.store == directory_address(path)) {
+    CO_ASSIGN_OR_RETURN(has_old_log, co_await prepare_backup_directory(seams_, path, source));
+  }
   Result<kj::Own<StoredIntake>> opened = fail(ErrorCode::kNotFound, "");
   // Lost frames can come back only from the journal (B9).
   if (damaged_) opened = co_await mend_backup(seams_, place_, source);
@@ -69,6 +65,7 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
   if (is_unmended)
     opened = co_await StoredIntake::open(seams_, place_, history, StoredIntake::Purpose::kBackup);
   damaged_ = damaged_ || ended_with(opened, ErrorCode::kDamaged);
+  if (opened && has_old_log) CO_TRY(co_await rename_earlier_log(seams_.disk, path));
   CO_ASSIGN_OR_RETURN(intake_, kj::mv(opened));
   is_stale_ = false;
   const Uuid before = std::exchange(backup_id_, intake_->log().version().store_id);
@@ -97,18 +94,6 @@ Task<Result<bool>> StoredBackup::keep_version() {
   seams_.log(LogLevel::kWarning,
              fmt::format("backup: {} had lost its VERSION, and has it again", log.address()));
   co_return true;
-}
-
-Task<Result<void>> StoredBackup::check_directory() {
-  const std::string& path = place_.store.path;
-  if (place_.store != directory_address(path)) co_return ok();
-  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams_.disk, path));
-  const auto other = std::ranges::find_if_not(names, belongs_to_backup);
-  if (other == names.end() || is_store_directory(names)) co_return ok();
-  co_return fail(ErrorCode::kExists,
-                 fmt::format("{} holds \"{}\": a backup that runs by itself needs a directory of "
-                             "its own",
-                             path, *other));
 }
 
 void StoredBackup::end_attempt(const Result<void>& done) {

@@ -22,7 +22,7 @@ JournalUrl JournalFolders::url() const {
 bool is_store_directory(const std::vector<std::string>& names) {
   const auto has = [&names](const char* name) { return std::ranges::count(names, name) > 0; };
   const bool has_log = has(kTailFolder) || has(kSegmentsFolder);
-  if (has(kVersionObject)) return has_log;
+  if (has(kVersionObject)) return has_log || has(kBackupNoteObject) || has(kEarlierImagesFolder);
   // It has lost its VERSION, or it is an archive.
   return (has(kPartsFolder) && (has_log || has("journals"))) || (has_log && has(kBackupNoteObject));
 }

@@ -10,6 +10,13 @@
 
 namespace varve {
 
+// Up to release 0.8.0 a backup by hand had the folders of a file:// journal: "journal" and
+// "images". After a gap, the log before the gap went to a folder with this prefix and a txid.
+inline constexpr const char* kLogBeforeGapPrefix = "journal_until_";
+// The names of those two folders in a backup that has been continued since.
+inline constexpr const char* kEarlierLogFolder = "earlier_journal";
+inline constexpr const char* kEarlierImagesFolder = "earlier_images";
+
 struct JournalFolders {
   std::string home;
   std::string images;  // need not exist
@@ -26,7 +33,7 @@ struct JournalFolders {
 // are in the folder "images" inside of it, as on a journal node, or else beside it.
 Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::string images);
 
-// True for the names in a directory that is used as a store, as by a backup that runs by itself.
+// True for the names in a directory that is used as a store, as by a backup.
 bool is_store_directory(const std::vector<std::string>& names);
 
 // The folder "images" beside the directory of a journal.

@@ -162,7 +162,10 @@ class StoredRemains::Reader final : public FrameReader {
       if (!found.frame) continue;
       seen_ = std::max(seen_, header.last());
       if (header.last() <= at_) continue;
-      if (header.first() != at_.next()) return false;
+      if (header.first() != at_.next()) {
+        remains_->behind_losses_.insert(header.first().previous());
+        return false;
+      }
       views.push_back({&found.frame->header(), found.frame->body(), found.frame});
       at_ = header.last();
       tried_ = {object_};
@@ -334,13 +337,13 @@ Task<Result<void>> StoredRemains::find_identity() {
 
 // --- Reading ---
 
-std::vector<TxId> StoredRemains::entries() const {
-  std::set<TxId> all;
+std::set<TxId> StoredRemains::entries() const {
+  std::set<TxId> all = behind_losses_;
   for (const Objects* frames : {&commits_, &segments_})
     for (const auto& [first, objects] : *frames)
       if (first > TxId()) all.insert(first.previous());
   for (const auto& [txid, objects] : images_) all.insert(txid);
-  return {all.begin(), all.end()};
+  return all;
 }
 
 kj::Own<FrameReader> StoredRemains::read_after(TxId after) {

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,8 +46,9 @@ class StoredRemains : public std::enable_shared_from_this<StoredRemains> {
   TxId named() const { return named_; }
 
   // The txids from which reading can start, in ascending order: the txid before each commit and
-  // each segment, and the txid of each image.
-  std::vector<TxId> entries() const;
+  // each segment, and the txid of each image. A reader that stops at a lost frame adds the txid
+  // before the next good frame of that object.
+  std::set<TxId> entries() const;
   // Reads frames until the first gap in the txids. Does not check that their digests form a chain.
   kj::Own<FrameReader> read_after(TxId after);
   // Several uploads may have left an image of the same txid. Rank 0 returns the first upload of
@@ -84,6 +86,7 @@ class StoredRemains : public std::enable_shared_from_this<StoredRemains> {
   JournalIdentity journal_;
   bool archive_alone_ = false;
   TxId named_;
+  std::set<TxId> behind_losses_;  // see entries()
   Objects commits_;
   Objects segments_;
   Objects images_;

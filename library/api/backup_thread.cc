@@ -20,8 +20,7 @@ Result<std::unique_ptr<BackupThread>> BackupThread::start(const Options& options
   ASSIGN_OR_RETURN(plan.images, image_path(options));
   plan.target = *target;
   plan.interval = options.backup_interval;
-  const bool asks_for_images = options.backup_images_kept != Options().backup_images_kept;
-  plan.images_kept = asks_for_images ? options.backup_images_kept : 0;
+  plan.images_kept = options.backup_images_kept.value_or(0);
   plan.history = options.backup_history;
 
   LoopThread::Options loop{.name = "varve-backup", .seams = {}, .tls = options.tls};

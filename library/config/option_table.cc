@@ -266,7 +266,7 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(engine.backup_interval)}, time_range(10, kDayMs),
        "The newest transactions go to the backup this often."},
       {{FIELD(engine.backup_images_kept)}, {"images", 1, 10'000},
-       "The backup keeps at least this many images."},
+       "The backup keeps at least this many images. Not set: as the backup has stored it."},
       {{FIELD(engine.backup_history)}, time_range(0, 36'500 * kDayMs / 1000),
        "The backup can restore each moment of this time. Not set: as the backup has stored it."},
 

@@ -83,6 +83,7 @@ if(TARGET varve)
     simulate/actions.cc
     simulate/age.cc
     simulate/checkers.cc
+    simulate/clock_trial.cc
     simulate/copies.cc
     simulate/coverage.cc
     simulate/crowd.cc

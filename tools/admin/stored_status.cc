@@ -29,7 +29,7 @@ void print_stored_text(TextSink& out, const std::string& address, const StoredSt
   if (status.note) out.write("complete as of " + to_utc(status.note->wall_us) + "\n");
   if (status.rule)
     out.write(
-        fmt::format("it keeps at least {} and {} of history; `varve backup --verify` "
+        fmt::format("its rule is to keep at least {} and {} of history; `varve backup --verify` "
                     "shows how far back a restore reaches\n",
                     count_text(status.rule->images_kept, "image"),
                     seconds_text(static_cast<std::uint64_t>(status.rule->history.count()))));

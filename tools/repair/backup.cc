@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "journal/backup/directory_backup.h"
+#include "journal/backup/copy/image_search.h"
 #include "journal/backup/running_backup.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/kinds/journal_folders.h"
@@ -47,9 +47,8 @@ Task<Result<void>> keep_metrics(JournalConsole& console, const RunningBackup& ba
 }
 
 // Only the first round can end the command: a wrong address or key should not look like an outage.
-Task<Result<void>> make_rounds(RunningBackup& backup, bool follow) {
+Task<Result<void>> make_rounds(RunningBackup& backup) {
   const Result<void> first = co_await backup.round();
-  if (!follow) co_return first;
   if (!first) {
     const ErrorCode code = first.error().code();
     if (code != ErrorCode::kIo && code != ErrorCode::kNoSpace && code != ErrorCode::kBusy &&
@@ -61,9 +60,41 @@ Task<Result<void>> make_rounds(RunningBackup& backup, bool follow) {
   co_return ok();
 }
 
+// Only for a message, so a backup that is missing or cannot be read counts as empty.
+Task<TxId> end_of_backup(Seams seams, JournalUrl backup) {
+  if (kind_of(backup).traits().has_files) {
+    const auto folders = co_await find_folders(seams.disk, backup, "");
+    if (folders) backup = folders->url();
+  }
+  UnheardWork unheard;
+  const auto found = co_await kind_of(backup).describe(seams, backup, unheard);
+  co_return found ? (*found)->end().txid : TxId();
+}
+
+// The images of a file:// journal may be anywhere, so the operator may have forgotten --images.
+Task<void> tell_of_missing_image(JournalConsole& console, const BackupPlan& plan) {
+  if (!kind_of(plan.journal).traits().own_directory) co_return;
+  const auto images = co_await kind_of(plan.target).find_images(console.seams(), plan.target);
+  if (!images || images->names.empty()) console.step(kNoImageFound);
+}
+
+Task<Result<void>> back_up_by_hand(JournalConsole& console, BackupPlan plan, JournalUrl to,
+                                   std::string name) {
+  const TxId before = co_await end_of_backup(console.seams(), to);
+  RunningBackup backup(console.seams(), plan, nullptr);
+  const Result<void> done = co_await backup.round();
+  if (!done) co_return done;
+  co_await tell_of_missing_image(console, plan);
+  const TxId end = backup.status().txid;
+  const std::uint64_t added = end.value - std::min(before, end).value;
+  console.step(fmt::format("{} has the state of txid {}; {} {} new", name, end.value, added,
+                           added == 1 ? "transaction is" : "transactions are"));
+  co_return ok();
+}
+
 // `to` is a store or a directory.
-Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal, JournalUrl to,
-                                    BackupOptions options) {
+Task<Result<void>> back_up_to(JournalConsole& console, JournalUrl journal, JournalUrl to,
+                              BackupOptions options) {
   BackupPlan plan{
       journal,         options.images, to, options.interval, options.images_kept.value_or(0),
       options.history, &console};
@@ -75,12 +106,13 @@ Task<Result<void>> back_up_to_store(JournalConsole& console, JournalUrl journal,
     plan.journal = found.url();
     if (plan.images.empty()) plan.images = found.images;
   }
+  if (!options.follow) co_return co_await back_up_by_hand(console, plan, to, options.directory);
   TxId said;
   RunningBackup backup(console.seams(), plan, [&](const BackupState& state) {
     if (std::exchange(said, state.status.txid) != state.status.txid && said != TxId())
       console.step(fmt::format("{} has the state of txid {}", options.directory, said.value));
   });
-  kj::Promise<Result<void>> work = make_rounds(backup, options.follow);
+  kj::Promise<Result<void>> work = make_rounds(backup);
   if (options.metrics) work = work.exclusiveJoin(keep_metrics(console, backup, options));
   co_return co_await kj::mv(work);
 }
@@ -101,9 +133,7 @@ Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions option
     const auto folder = co_await disk.open_directory(options.images);
     if (!folder) console.note(folder.error().within("--images names no folder").text());
   }
-  if (!traits.has_files || options.follow || options.images_kept || options.history)
-    co_return co_await back_up_to_store(console, url, to, options);
-  co_return co_await back_up_to_directory(console, url, options.images, to.path);
+  co_return co_await back_up_to(console, url, to, options);
 }
 
 }  // namespace varve

@@ -21,7 +21,7 @@ struct BackupOptions {
   std::string images;     // an absolute path; empty: the usual folder, or the journal nodes
   std::string directory;  // or the address of a store
   bool follow = false;    // the task ends only when the target is refused
-  // These are for a backup in the layout of a store: see running_backup.h.
+  // See BackupPlan in running_backup.h.
   std::chrono::milliseconds interval = Options().backup_interval;
   std::optional<std::uint32_t> images_kept;
   std::function<Result<void>(const std::string&)> metrics;  // publishes them; may be empty

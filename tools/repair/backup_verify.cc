@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <vector>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/wall_time.h"
@@ -18,6 +21,8 @@
 
 namespace varve {
 namespace {
+
+constexpr std::uint64_t kVerifySecondUs = 1'000'000;
 
 // A restore reaches each state from `first` to `last`.
 struct ReachedSpan {
@@ -69,28 +74,56 @@ void print_span(JournalConsole& console, const ReachedSpan& span) {
 }
 
 // The newest first.
-Task<Result<void>> print_spans(JournalConsole& console, const Inventory& all) {
+Task<Result<std::vector<ReachedSpan>>> find_spans(Disk& disk, const Inventory& all) {
+  std::vector<ReachedSpan> spans;
   for (ChainRules rules;;) {
     const std::optional<LogChain> chain = best_chain(all, rules);
-    if (!chain) co_return ok();
-    CO_ASSIGN_OR_RETURN(const ReachedSpan span,
-                        co_await span_of(console.seams().disk, all, *chain));
-    print_span(console, span);
-    if (span.first <= TxId{1}) co_return ok();
+    if (!chain) co_return spans;
+    CO_ASSIGN_OR_RETURN(const ReachedSpan span, co_await span_of(disk, all, *chain));
+    spans.push_back(span);
+    if (span.first <= TxId{1}) co_return spans;
     rules.end_max = span.first.previous();
   }
 }
 
-Task<Result<void>> print_rule(JournalConsole& console, JournalUrl url) {
-  if (kind_of(url).traits().has_files) co_return ok();  // nothing is ever removed there
+// Returns the time at which the newest gap ends; nullopt: there is no gap.
+std::optional<std::uint64_t> print_history(JournalConsole& console,
+                                           const std::vector<ReachedSpan>& spans) {
+  const ReachedSpan& newest = spans.front();
+  const std::uint64_t now_us = console.seams().clock.wall_us();
+  // A frame from the future has a wrong time, and adds no history.
+  const std::uint64_t last_us = std::min(newest.last_us, now_us);
+  const std::uint64_t length_us = last_us - std::min(newest.first_us, last_us);
+  console.step(fmt::format("it has {} of history without a gap, from txid {} on",
+                           seconds_text(length_us / kVerifySecondUs), newest.first.value));
+  for (std::size_t i = 1; i < spans.size(); ++i)
+    console.step(fmt::format("it has a gap: no state between txid {} and txid {} can be restored",
+                             spans[i].last.value, spans[i - 1].first.value));
+  if (spans.size() == 1) return std::nullopt;
+  return newest.first_us == 0 ? now_us : newest.first_us;
+}
+
+// The rule's time is a promise, so a backup that has broken the promise does not repeat it.
+std::string rule_text(const std::optional<BackupRule>& rule,
+                      std::optional<std::uint64_t> gap_end_us, std::uint64_t now_us) {
+  if (!rule) return "it has no rule, so nothing is removed";
+  const std::string images = count_text(rule->images_kept, "image");
+  const auto seconds = static_cast<std::uint64_t>(rule->history.count());
+  if (seconds > 0 && gap_end_us && *gap_end_us + (seconds * kVerifySecondUs) > now_us)
+    return fmt::format("its history is shorter than its rule demands; it keeps at least {}",
+                       images);
+  return fmt::format("its rule is to keep at least {} and {} of history", images,
+                     seconds_text(seconds));
+}
+
+Task<Result<void>> print_rule(JournalConsole& console, JournalUrl url,
+                              std::optional<std::uint64_t> gap_end_us) {
+  if (kind_of(url).traits().has_files) co_return ok();  // the old layout has no rule
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(console.seams(), url.store));
   StoredObjects objects(console.seams(), kj::mv(store), StoredPlace().patience);
   objects.allow_weak_reads();
   CO_ASSIGN_OR_RETURN(const std::optional<BackupRule> rule, co_await read_backup_rule(objects));
-  if (rule)
-    console.step(fmt::format("it keeps at least {} and {} of history",
-                             count_text(rule->images_kept, "image"),
-                             seconds_text(static_cast<std::uint64_t>(rule->history.count()))));
+  console.step(rule_text(rule, gap_end_us, console.seams().clock.wall_us()));
   for (const std::string& problem : objects.store().problems())
     console.problem(fmt::format("{} is not safe: {}", objects.store().address(), problem));
   co_return ok();
@@ -123,12 +156,16 @@ Task<Result<void>> verify_backup(JournalConsole& console, std::string backup, st
   CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(console.seams().disk, backup));
   BackupReading wanted{.all_states = true};
   CO_ASSIGN_OR_RETURN(const Inventory all, co_await read_backup(console, url, wanted));
-  CO_TRY(co_await print_spans(console, all));
+  CO_ASSIGN_OR_RETURN(const auto spans, co_await find_spans(console.seams().disk, all));
+  for (const ReachedSpan& span : spans) print_span(console, span);
   const RestoreTarget nowhere;
   CO_ASSIGN_OR_RETURN(const RepairPlan plan,
-                      plan_restore(all, nowhere, std::nullopt, console.seams().random, 0));
+                      plan_restore(all, nowhere, std::nullopt, console.seams().random,
+                                   console.seams().clock.wall_us()));
   console.step(fmt::format("{} restores the state of txid {}", backup, plan.chain.end.txid.value));
-  CO_TRY(co_await print_rule(console, url));
+  CHECK(!spans.empty());
+  const std::optional<std::uint64_t> gap_end_us = print_history(console, spans);
+  CO_TRY(co_await print_rule(console, url, gap_end_us));
   if (journal.empty()) co_return ok();
   const Result<void> compared =
       co_await compare_with_journal(console, all, plan.chain.end, journal);

@@ -7,10 +7,8 @@
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
-#include "editlog/format/directory_survey.h"
-#include "fsimage/image_names.h"
-#include "journal/backup/copy/history_copy.h"
-#include "journal/backup/directory_backup.h"
+#include "editlog/format/time_search.h"
+#include "journal/backup/restore/stored_inventory.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/view/stored_remains.h"
 #include "journal/view/stored_view.h"
@@ -18,61 +16,45 @@
 namespace varve {
 namespace {
 
-// Returns the last txid before the first frame that was written after `wall_us`. nullopt: no frame
-// was written after that time.
-Task<Result<std::optional<TxId>>> txid_at_time(Disk& disk, const Inventory& all,
-                                               std::uint64_t wall_us) {
-  const FrameRun* later = nullptr;
-  for (const FrameRun& run : all.runs) {
-    if (run.wall_us_max > wall_us && (later == nullptr || run.before.txid < later->before.txid))
-      later = &run;
+// Gives `search` the frames of the run that lie above `seen`. The frames in the middle of most runs
+// cannot change the result, so those runs are not read again.
+Task<Result<void>> search_run(Disk& disk, const FrameRun& run, TxId seen, TimeSearch& search) {
+  const bool has_the_time =
+      run.wall_us_first <= search.wall_us() && search.wall_us() < run.wall_us_max;
+  if (!run.steps_back && !has_the_time && seen <= run.before.txid) {
+    search.add(run.before.txid.next(), run.last.txid, run.wall_us_first);
+    search.add(run.before.txid.next(), run.last.txid, run.wall_us_max);
+    co_return ok();
   }
-  if (later == nullptr) co_return std::optional<TxId>();
-  for (RunReader reader(disk, *later, later->last);;) {
+  for (RunReader reader(disk, run, run.last); !reader.done();) {
     CO_ASSIGN_OR_RETURN(const auto frames, co_await reader.next());
-    for (const FramePtr& frame : frames) {
-      const FrameHeader& header = frame->header();
-      if (header.wall_us <= wall_us) continue;
-      const TxId before = header.first().previous();
-      const auto has_it = [before](const FrameRun& run) {
-        return run.before.txid < before && before <= run.last.txid;
-      };
-      if (std::ranges::any_of(all.runs, has_it)) co_return std::optional(before);
-      co_return fail(ErrorCode::kNotFound,
-                     fmt::format("{} has no log of {}; the next transaction is txid {} of {}",
-                                 all.folders.home, to_utc(wall_us), header.first_txid,
-                                 to_utc(header.wall_us)));
-    }
+    for (const FramePtr& frame : frames)
+      if (frame->header().first() > seen) search.add(frame->header());
   }
+  co_return ok();
 }
 
-// Returns the folders in which a backup in a directory keeps its logs from before a gap.
-Task<Result<std::vector<std::string>>> earlier_logs(Disk& disk, std::string home) {
-  std::vector<std::string> logs;
-  if (!home.ends_with("/journal")) co_return logs;
-  const std::string backup = home.substr(0, home.rfind('/') + 1);
-  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, backup));
-  for (const std::string& name : names) {
-    if (!name.starts_with(kEarlierLogPrefix)) continue;
-    CO_ASSIGN_OR_RETURN(const auto files, co_await names_in_folder(disk, backup + name));
-    if (!survey(files).segments.empty()) logs.push_back(backup + name);
+// Returns the last txid of the state at `wall_us`. nullopt: no frame was written after that time.
+Task<Result<std::optional<TxId>>> txid_at_time(WorkContext& context, const Inventory& all,
+                                               std::uint64_t wall_us) {
+  std::multimap<TxId, const FrameRun*> in_order;
+  for (const FrameRun& run : all.runs) in_order.emplace(run.before.txid, &run);
+  TimeSearch search(wall_us);
+  TxId seen;
+  for (const auto& entry : in_order) {
+    const FrameRun& run = *entry.second;
+    if (run.last.txid > seen) CO_TRY(co_await search_run(context.seams().disk, run, seen, search));
+    seen = std::max(seen, run.last.txid);
   }
-  co_return logs;
-}
-
-// Adds the unbroken run of frames after `at` to the inventory, and returns its last txid.
-Task<Result<TxId>> add_stored_frames(WorkContext& context, StoredRemains& remains, TxId at,
-                                     const FrameRun& like, Inventory& all) {
-  kj::Own<FrameReader> reader = remains.read_after(at);
-  for (std::uint64_t offset = 0;; context.reached(at, remains.named())) {
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> views, co_await reader->next());
-    if (views.empty()) co_return at;
-    for (const FrameView& view : views) {
-      add_to_runs(all.runs, like, offset, *aligned_frame(view), all.facts);
-      offset += view.bytes().size();
-      at = view.header->last();
-    }
-  }
+  const TimeBorder border = search.border();
+  if (border.is_in_doubt) co_return fail(ErrorCode::kRefused, border.clock_note());
+  if (border.other) context.note(border.clock_note());
+  if (!border.next) co_return std::optional<TxId>();
+  if (border.is_in_log()) co_return std::optional(border.last);
+  co_return fail(
+      ErrorCode::kNotFound,
+      fmt::format("{} has no log of {}; the next transaction is txid {} of {}", all.folders.home,
+                  to_utc(wall_us), border.next->value, to_utc(border.next_us)));
 }
 
 Task<Result<void>> add_stored_log(WorkContext& context, std::shared_ptr<StoredRemains> remains,
@@ -86,49 +68,13 @@ Task<Result<void>> add_stored_log(WorkContext& context, std::shared_ptr<StoredRe
     if (const auto members = decode_configuration(as_bytes(version->start.configuration)))
       all.facts.note(*members);
   }
-  FrameRun like;
-  like.file.folder = remains->address();
-  like.remote = [remains](LogPosition after) -> kj::Promise<Result<kj::Own<FrameReader>>> {
-    return Result<kj::Own<FrameReader>>(remains->read_after(after.txid));
-  };
-  std::optional<TxId> reached;
-  const std::vector<TxId> entries = remains->entries();
-  for (const TxId entry : entries) {
-    if (reached && entry <= *reached) continue;
-    CO_ASSIGN_OR_RETURN(reached, co_await add_stored_frames(context, *remains, entry, like, all));
-  }
+  CO_TRY(co_await add_stored_runs(context, remains, all));
   // Each round records where it ended, so that the loss of the newest objects is noticed (B7).
   all.named = remains->named();
   if (remains->is_archive_alone())
     context.note(
         "an archive has only images and finished segments: the transactions after them "
         "were in the journal's own store");
-  co_return ok();
-}
-
-// Adds the images up to `wanted.to`, newest first. Stops at the first intact one, unless
-// `wanted.all_states` is set.
-Task<Result<void>> add_stored_images(WorkContext& context, StoredRemains& remains,
-                                     const BackupReading& wanted, Inventory& all) {
-  std::multimap<std::string, Directory*, std::greater<>> offers;
-  for (std::size_t rank = 0;; ++rank) {
-    FoundFiles found = remains.images(rank);
-    if (found.names.empty()) break;
-    for (const std::string& name : found.names) offers.emplace(name, found.directory.get());
-    all.connections.push_back(shared_from(kj::mv(found.directory)));
-  }
-  for (const auto& offer : offers) {
-    if (wanted.to && parse_image_name(offer.first) > *wanted.to) continue;
-    const FilePath path{all.folders.images, offer.first};
-    context.progress("reading " + path.text());
-    CO_ASSIGN_OR_RETURN(const FoundImage image,
-                        co_await examine_image(context, path, all.id, offer.second));
-    all.images.push_back(image);
-    if (!image.point) continue;
-    if (const auto members = decode_configuration(as_bytes(image.point->configuration)))
-      all.facts.note(*members);
-    if (image.defect.empty() && !wanted.all_states) break;
-  }
   co_return ok();
 }
 
@@ -155,26 +101,28 @@ Task<Result<Inventory>> read_backup(WorkContext& context, JournalUrl url, Backup
   std::shared_ptr<StoredRemains> remains;
   if (traits.has_files) {
     CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(seams.disk, url, ""));
-    std::vector<std::string> earlier;
-    if (wanted.to || wanted.to_wall_us || wanted.all_states) {
-      CO_ASSIGN_OR_RETURN(earlier, co_await earlier_logs(seams.disk, folders.home));
-    }
-    CO_ASSIGN_OR_RETURN(all, co_await take_inventory(context, folders, earlier));
-    all.committed_only = !earlier.empty();
+    CO_ASSIGN_OR_RETURN(all, co_await take_inventory(context, folders, {}));
   } else {
     CO_ASSIGN_OR_RETURN(remains, co_await StoredRemains::open(seams, url, wanted.archived));
     CO_TRY(co_await add_stored_log(context, remains, all));
     note_holes(context, all);
   }
+  CO_ASSIGN_OR_RETURN(const bool has_earlier, co_await add_earlier_files(context, url, all));
+  if (has_earlier) {
+    all.committed_only = true;
+    if (remains) all.small.start.reset();  // the earlier log reaches back beyond that start
+  }
   if (wanted.to_wall_us) {
-    CO_ASSIGN_OR_RETURN(wanted.to, co_await txid_at_time(seams.disk, all, *wanted.to_wall_us));
+    CO_ASSIGN_OR_RETURN(wanted.to, co_await txid_at_time(context, all, *wanted.to_wall_us));
     if (!wanted.to)
       context.note(fmt::format(
           "the backup has no transaction after that time, {}; a time without a zone is UTC",
           to_utc(*wanted.to_wall_us)));
   }
-  if (remains) CO_TRY(co_await add_stored_images(context, *remains, wanted, all));
-  if (remains || wanted.to) CO_TRY(co_await find_stops(context, all, wanted.to.value_or(TxId())));
+  const WantedImages images{.upto = wanted.to, .only_newest = !wanted.all_states};
+  if (remains) CO_TRY(co_await add_stored_images(context, *remains, images, all));
+  if (remains || has_earlier || wanted.to)
+    CO_TRY(co_await find_stops(context, all, wanted.to.value_or(TxId())));
   for (const LocatedFinding& finding : all.damage)
     context.note(finding.line(all.folders.home + "/" + finding.file));
   for (const FoundImage& image : all.images)

@@ -34,10 +34,12 @@ void add_to_runs(std::vector<FrameRun>& runs, const FrameRun& like, std::uint64_
     runs.back().offset = offset;
     runs.back().before = before;
     runs.back().first_epoch = Epoch{header.epoch};
+    runs.back().wall_us_first = header.wall_us;
   }
   FrameRun& run = runs.back();
   run.end_offset = offset + header.frame_bytes();
   run.last = header.position();
+  run.steps_back |= header.wall_us < run.wall_us_max;
   run.wall_us_max = std::max(run.wall_us_max, header.wall_us);
   run.has_transactions |=
       header.frame_kind() == FrameKind::kData || header.frame_kind() == FrameKind::kExpiry;

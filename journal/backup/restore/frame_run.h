@@ -36,7 +36,9 @@ struct FrameRun {
   LogPosition before;  // its epoch is not known
   LogPosition last;
   Epoch first_epoch;
+  std::uint64_t wall_us_first = 0;
   std::uint64_t wall_us_max = 0;
+  bool steps_back = false;               // a frame has an earlier time than a frame before it
   bool has_transactions = false;         // of the program
   TxId committed;                        // the highest that a header says
   std::optional<Configuration> opening;  // of its first frame, if that opens a segment

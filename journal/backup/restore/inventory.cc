@@ -14,8 +14,10 @@
 #include "fsimage/image_names.h"
 #include "journal/backup/restore/frame_run.h"
 #include "journal/backup/restore/small_files.h"
+#include "journal/backup/restore/stored_inventory.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "store/store_address.h"
 
 namespace varve {
 namespace {
@@ -147,12 +149,41 @@ class Stocktaking {
 
   Task<Result<void>> add_other(std::string address) {
     CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(disk_, address));
-    if (!kind_of(url).traits().has_files) co_return co_await add_remote(address, url);
-    CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk_, url, ""));
-    CO_ASSIGN_OR_RETURN(const auto small, co_await read_small_files(disk_, folders));
-    if (!small.id) co_return fail(ErrorCode::kNotFound, address + " holds no journal");
-    CO_TRY(admit(address, *small.id));
-    co_return co_await add_files(folders, small, false);
+    const KindTraits traits = kind_of(url).traits();
+    if (traits.has_nodes) co_return co_await add_remote(address, url);
+    if (traits.has_files) {
+      CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk_, url, ""));
+      CO_TRY(co_await add_copy(address, folders));
+    } else {
+      CO_ASSIGN_OR_RETURN(auto remains, co_await StoredRemains::open(context_.seams(), url, ""));
+      CO_TRY(admit(address, lineage_of(remains->journal())));
+      CO_TRY(co_await add_stored_runs(context_, remains, all_));
+      CO_TRY(co_await add_stored_images(context_, *remains, WantedImages(), all_));
+    }
+    CO_TRY(co_await add_earlier(url));
+    co_return ok();
+  }
+
+  Task<Result<bool>> add_earlier(JournalUrl backup) {
+    std::string directory = backup.store.path;
+    const bool is_store = !kind_of(backup).traits().has_files;
+    if (is_store && backup.store != directory_address(directory)) co_return false;
+    if (!is_store) {
+      CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk_, backup, ""));
+      if (!folders.home.ends_with("/journal")) co_return false;
+      directory = folders.home.substr(0, folders.home.rfind('/'));
+    }
+    CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk_, directory));
+    const std::size_t before = all_.runs.size() + all_.images.size();
+    for (const std::string& name : names) {
+      const std::string path = FilePath{directory, name}.text();
+      if (name == kEarlierImagesFolder) CO_TRY(co_await add_images(path, false));
+      // A store has the folder "journal" until its first round has renamed that folder.
+      if (name.starts_with(kLogBeforeGapPrefix) || name == kEarlierLogFolder ||
+          (is_store && name == "journal"))
+        CO_TRY(co_await add_earlier_log(path));
+    }
+    co_return all_.runs.size() + all_.images.size() > before;
   }
 
   // Reads the runs again in which an image, a mark or another run refers to a frame.
@@ -195,6 +226,23 @@ class Stocktaking {
                             "name a copy of this journal",
                             address, to_hex(id.namespace_id), id.lineage,
                             to_hex(all_.id.namespace_id), all_.id.lineage));
+  }
+
+  Task<Result<void>> add_copy(std::string address, JournalFolders folders) {
+    CO_ASSIGN_OR_RETURN(const auto small, co_await read_small_files(disk_, folders));
+    if (!small.id) co_return fail(ErrorCode::kNotFound, address + " holds no journal");
+    CO_TRY(admit(address, *small.id));
+    co_return co_await add_files(folders, small, false);
+  }
+
+  // The newest state does not need an earlier log, so a useless one is no error.
+  Task<Result<void>> add_earlier_log(std::string path) {
+    JournalFolders folders{.home = path, .images = all_.folders.images};
+    folders.logs.push_back(path);
+    const Result<void> added = co_await add_copy(path, folders);
+    if (added || !blames_the_file(added.error())) co_return added;
+    context_.note(added.error().text());
+    co_return ok();
   }
 
   Task<Result<void>> list(std::string folder) {
@@ -319,6 +367,11 @@ Task<Result<Inventory>> take_inventory(WorkContext& context, JournalFolders fold
                    folders.home + " holds no file of a journal that can be read");
   CO_TRY(co_await taking.find_stops(TxId()));
   co_return std::move(all);
+}
+
+Task<Result<bool>> add_earlier_files(WorkContext& context, JournalUrl backup, Inventory& all) {
+  Stocktaking taking(context, all);
+  co_return co_await taking.add_earlier(std::move(backup));
 }
 
 Task<Result<void>> find_stops(WorkContext& context, Inventory& all, TxId also) {

@@ -51,6 +51,10 @@ struct Inventory {
 Task<Result<Inventory>> take_inventory(WorkContext& context, JournalFolders folders,
                                        std::vector<std::string> others);
 
+// Adds the logs and the images that a backup in a directory keeps in folders of an old layout,
+// beside its newest log. Returns false if there are none. Call find_stops() afterwards.
+Task<Result<bool>> add_earlier_files(WorkContext& context, JournalUrl backup, Inventory& all);
+
 // Gives the runs a stop at each frame that something refers to, and one at or below `also`.
 Task<Result<void>> find_stops(WorkContext& context, Inventory& all, TxId also);
 

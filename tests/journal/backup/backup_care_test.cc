@@ -242,14 +242,14 @@ TEST_F(BackupThatLoses, a_commit_takes_no_frames_of_another_history_in_its_place
   EXPECT_TRUE(vault().objects == before);
 }
 
-TEST(BackupInADirectory, fails_when_the_log_behind_its_image_has_rotted) {
+TEST(BackupByHand, repairs_the_log_behind_its_image) {
   RepairSite site(Home::kFile);
   site.live_and_stop();
   ASSERT_THAT(site.back_up(), Succeeds());
   site.rot(27, "/backup");
-  EXPECT_THAT(site.back_up(), FailsWith("varve recover"));
-  ASSERT_THAT(site.recover({.place = "/backup", .from = {site.home}, .yes = true}), Succeeds());
+  EXPECT_THAT(site.back_up({.directory = "/backup", .verify = true}), FailsWith("no good txid"));
   EXPECT_THAT(site.back_up(), Succeeds());
+  EXPECT_THAT(site.back_up({.directory = "/backup", .verify = true}), Succeeds());
 }
 
 TEST(BackupThatFails, warns_once_of_a_cause_although_its_error_has_a_new_name_each_time) {
@@ -289,6 +289,7 @@ struct HistoryOfABackup : ::testing::Test, BackupSite {
     }
   }
   std::size_t images_held() { return vault().names("images/").size(); }
+  std::string verified() { return back_up({.directory = kVault, .verify = true}).out; }
   void remove_objects(const std::string& prefix) {
     for (const std::string& name : vault().names(prefix)) vault().objects.erase(name);
   }
@@ -301,7 +302,7 @@ struct HistoryOfABackup : ::testing::Test, BackupSite {
 };
 
 TEST_F(HistoryOfABackup, is_seven_days_by_default_however_many_images_there_are) {
-  begin_process(0);
+  begin_process(24);
   add(3);
   const std::uint64_t early = world.clock().wall_us();
   world.run_for(1s);
@@ -331,7 +332,7 @@ TEST_F(HistoryOfABackup, begins_with_the_newest_image_that_is_older_than_its_tim
 }
 
 TEST_F(HistoryOfABackup, ten_times_as_long_costs_rounds_with_nothing_new_no_more_requests) {
-  begin_process(0);
+  begin_process(24);
   const auto requests_of_rounds = [this] {
     int requests = 0;
     vault().before = [&](const SimStoreCall&) -> Result<void> { return ++requests, ok(); };
@@ -347,7 +348,7 @@ TEST_F(HistoryOfABackup, ten_times_as_long_costs_rounds_with_nothing_new_no_more
 }
 
 TEST_F(HistoryOfABackup, is_shortened_only_by_a_wish_also_when_its_rule_is_lost) {
-  begin_process(1000);
+  begin_process(1000, 0s);
   add_images(26);
   wait(std::chrono::days(10));
   remove_objects("retention/");
@@ -384,7 +385,73 @@ TEST_F(HistoryOfABackup, of_an_older_version_loses_no_image_to_a_default) {
   add(1);
   checkpoint();
   world.run_for(5s);
-  EXPECT_EQ(images_held(), 27U);
+  EXPECT_EQ(images_held(), 28U);
+}
+
+TEST_F(HistoryOfABackup, by_hand_without_a_rule_stays_for_ever) {
+  for (int day = 0; day < 26; ++day) {
+    add(1);
+    checkpoint();
+    ASSERT_THAT(back_up({.directory = kVault}), Succeeds());
+    wait(std::chrono::days(1));
+  }
+  EXPECT_EQ(images_held(), 26U);
+  EXPECT_THAT(verified(), HasSubstr("it has no rule"));
+}
+
+TEST_F(HistoryOfABackup, and_its_number_of_images_are_independent_settings) {
+  add(1);
+  ASSERT_THAT(back_up({.directory = kVault, .images_kept = 25}), Succeeds());
+  EXPECT_THAT(verified(), HasSubstr("at least 25 images and 7 days"));
+  ASSERT_THAT(back_up({.directory = kVault, .history = 3h}), Succeeds());
+  EXPECT_THAT(verified(), HasSubstr("at least 25 images and 3 hours"));
+  ASSERT_THAT(back_up({.directory = kVault, .images_kept = 24}), Succeeds());
+  EXPECT_THAT(verified(), HasSubstr("at least 24 images and 3 hours"));
+}
+
+TEST_F(HistoryOfABackup, is_stated_as_it_is_and_not_as_its_rule_promises) {
+  begin_process(24);
+  add(1);
+  wait(1h);
+  add(1);
+  ASSERT_THAT(round(), Works());
+  EXPECT_THAT(verified(), ::testing::ContainsRegex("it has 1 hour .*without a gap, from txid 0"));
+  add_and_purge();
+  add(1);
+  ASSERT_THAT(round(), Works());
+  EXPECT_THAT(verified(), HasSubstr("it has a gap"));
+  EXPECT_THAT(verified(), HasSubstr("shorter than its rule demands"));
+  EXPECT_THAT(verified(), Not(::testing::AnyOf(HasSubstr("7 days"), HasSubstr("1 hour"))));
+}
+
+TEST_F(HistoryOfABackup, survives_any_steps_of_the_clock_under_a_running_process) {
+  begin_process(1, std::chrono::days(7));
+  std::size_t images = 0;
+  for (const int days : {0, 9, 9, 400, -418, -9, 9}) {
+    world.clock().jump_wall(std::chrono::days(days));
+    add_images(1);
+    EXPECT_EQ(images_held(), ++images) << days;
+  }
+}
+
+TEST_F(HistoryOfABackup, survives_processes_that_start_under_a_wrong_clock) {
+  std::size_t images = 0;
+  for (const int days : {0, 0, 9, 0, -9, -9, 0, 9, 30, -30}) {
+    world.clock().jump_wall(std::chrono::days(days));
+    begin_process(1, std::chrono::days(7));
+    add_images(1);
+    EXPECT_EQ(images_held(), ++images) << days;
+  }
+}
+
+TEST_F(HistoryOfABackup, by_hand_each_day_ends_one_day_after_its_time) {
+  for (int day = 0; day < 8; ++day) {
+    add(1);
+    checkpoint();
+    ASSERT_THAT(back_up({.directory = kVault, .images_kept = 1, .history = 60h}), Succeeds());
+    wait(std::chrono::days(1));
+  }
+  EXPECT_EQ(images_held(), 5U);
 }
 
 TEST_F(HistoryOfABackup, before_a_gap_stays_until_its_rule_removes_it) {
@@ -396,7 +463,7 @@ TEST_F(HistoryOfABackup, before_a_gap_stays_until_its_rule_removes_it) {
   add_and_purge();
   add(14);
   ASSERT_THAT(round(), Works());
-  ASSERT_THAT(back_up().problems, HasSubstr("begins anew"));
+  ASSERT_THAT(back_up(), Succeeds());
   stop();
   for (const char* place : {kVault, "/backup"}) {
     SCOPED_TRACE(place);

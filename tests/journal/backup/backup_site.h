@@ -27,8 +27,12 @@ struct BackupSite : StoreSite {
 
   std::unique_ptr<RunningBackup> new_process(std::uint32_t images_kept = 2,
                                              const std::string& target = kVault) {
-    const BackupPlan plan{url(), "", parse_backup_address(target).value(), std::chrono::seconds(2),
-                          images_kept};
+    const BackupPlan plan{url(),
+                          "",
+                          parse_backup_address(target).value(),
+                          std::chrono::seconds(2),
+                          images_kept,
+                          std::chrono::seconds(0)};
     return std::make_unique<RunningBackup>(seams(), plan, nullptr);
   }
   Result<void> round() { return world.wait(backup->round()); }

@@ -34,7 +34,7 @@ TEST_P(BackupOf, running_journal_adds_only_what_is_new) {
   ASSERT_THAT(back_up(), Succeeds());
   write(31, 60);
   world.run_for(std::chrono::seconds(3));
-  disk().inject({.op = SimOp::kWrite, .path_part = "/backup/images", .error = ENOSPC});
+  disk().inject({.op = SimOp::kCreate, .path_part = "/backup/images", .error = ENOSPC});
   EXPECT_THAT(back_up().out, ::testing::HasSubstr(fmt::format("; {} transactions are new",
                                                               find(60).txid - find(30).txid)));
   EXPECT_THAT(back_up().out, ::testing::HasSubstr("; 0 transactions are new"));
@@ -46,7 +46,7 @@ TEST_P(BackupOf, running_journal_adds_only_what_is_new) {
   EXPECT_EQ(restored("file:///rm/c", early), numbers(1, 7));
   EXPECT_EQ(restored("file:///rm/d", late), numbers(1, 41));
   EXPECT_THAT(view(log_stat, "/rm/a").out, ::testing::HasSubstr("restored the state of txid"));
-  EXPECT_THAT(back_up(), FailsWith("is a backup of namespace"));
+  EXPECT_THAT(back_up(), FailsWith("is of namespace"));
 }
 
 TEST_P(BackupOf, journal_that_rolls_and_purges_meanwhile_is_whole) {
@@ -66,7 +66,7 @@ TEST_P(BackupOf, journal_that_rolls_and_purges_meanwhile_is_whole) {
     return working;
   });
   EXPECT_THAT(printed, Succeeds());
-  EXPECT_THAT(printed.problems, ::testing::HasSubstr("begins anew"));
+  EXPECT_THAT(back_up({.directory = "/backup", .verify = true}), Succeeds());
   stop();
   EXPECT_EQ(restored("file:///rm/a"), numbers(1, 120));
 }
@@ -83,7 +83,7 @@ TEST_P(BackupOf, journal_is_not_restored_in_part_unless_asked) {
 
 TEST_P(BackupOf, journal_is_not_restored_from_a_copy_that_broke_off) {
   live_and_stop();
-  ASSERT_THAT(back_up(), Succeeds());
+  back_up_in_old_layout();
   const std::string first_missing = find(27, "/backup").file;
   for (const auto& [path, bytes] : files("/backup/journal"))
     if (path >= first_missing) disk().remove_file(path);
@@ -95,20 +95,25 @@ TEST_P(BackupOf, journal_gets_a_good_image_for_one_that_has_rotted) {
   purge_at_checkpoints();
   live_and_stop();
   ASSERT_THAT(back_up(), Succeeds());
-  disk().flip_bits(files("/backup/images").begin()->first, 4096 + 90);
-  EXPECT_THAT(back_up().problems, ::testing::HasSubstr("setting an image of the backup aside"));
+  disk().flip_bits(files("/backup/parts").begin()->first, 4096 + 90);
+  EXPECT_THAT(back_up().out, ::testing::HasSubstr("copied the image"));
   EXPECT_EQ(restored("file:///rm/a"), numbers(1, 60));
 }
 
 // Somebody has put an older copy of the journal's disk back, and the program went on from there.
-struct BackupOfAnotherHistory : ::testing::Test, RepairSite {
+// The parameter: the backup has the old layout.
+struct BackupOfAnotherHistory : ::testing::TestWithParam<bool>, RepairSite {
   BackupOfAnotherHistory() : RepairSite(Home::kFile) {
     live_and_stop();
     const Files older = files("/rm");
     start();
     write(61, 90);
     stop();
-    EXPECT_THAT(back_up(), Succeeds());
+    if (GetParam()) {
+      back_up_in_old_layout();
+    } else {
+      EXPECT_THAT(back_up(), Succeeds());
+    }
     remove_files("/rm");
     for (const auto& [path, bytes] : older) disk().write_all(path, bytes);
     start();
@@ -123,14 +128,15 @@ struct BackupOfAnotherHistory : ::testing::Test, RepairSite {
     EXPECT_EQ(state(), numbers(1, 90));
   }
 };
+INSTANTIATE_TEST_SUITE_P(A, BackupOfAnotherHistory, ::testing::Bool());
 
-TEST_F(BackupOfAnotherHistory, that_is_longer_is_refused_with_its_image) {
+TEST_P(BackupOfAnotherHistory, that_is_longer_is_refused_with_its_image) {
   write(101, 140);
   checkpoint();
   expect_no_harm();
 }
 
-TEST_F(BackupOfAnotherHistory, that_is_shorter_and_busy_is_refused_with_its_image) {
+TEST_P(BackupOfAnotherHistory, that_is_shorter_and_busy_is_refused_with_its_image) {
   write(101, 110);
   checkpoint();
   write(111, 115);
@@ -162,7 +168,7 @@ TEST(Backup, overwrites_no_journal_and_is_no_journal) {
   ASSERT_THAT(site.back_up(), Succeeds());
   EXPECT_THAT(site.restore({.place = site.home}), FailsWith("/rm/journal holds"));
   EXPECT_THAT(site.restore({.place = "/rm/new"}), FailsWith("/rm/images holds"));
-  EXPECT_FALSE(site.world.wait(state_of_journal(site.world, "file:///backup/journal")));
+  EXPECT_FALSE(site.world.wait(state_of_journal(site.world, "file:///backup")));
 }
 
 TEST(Backup, fails_without_the_image_that_a_purged_log_needs) {

@@ -111,6 +111,7 @@ TEST_F(RealJournal, backs_itself_up_through_a_fail_over_and_is_restored_without_
       options.image_directory = disks.path(options.writer_name);
       options.backup = top.path("backup");
       options.backup_images_kept = 1;
+      options.backup_history = std::chrono::seconds(0);
       return Replica::start(options, {.elector = ReplicaOptions::Elector::kCaller}, state).value();
     };
     std::array<LedgerMachine, 2> states;

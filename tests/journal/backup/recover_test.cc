@@ -88,6 +88,18 @@ TEST_P(Recover, continues_above_the_epoch_that_the_operator_names) {
   EXPECT_GT(load_as<FrameHeader>(Bytes(bytes).subspan(spot.offset)).epoch, 7033U);
 }
 
+TEST_P(Recover, continues_above_the_milliseconds_of_the_clock) {
+  rot(27);
+  const std::uint64_t before_ms = world.clock().wall_us() / 1000;
+  ASSERT_THAT(recover(), Succeeds());
+  start();
+  write(27, 27);
+  stop();
+  const Spot spot = find(27);
+  const auto bytes = disk().read_all(spot.file);
+  EXPECT_GT(load_as<FrameHeader>(Bytes(bytes).subspan(spot.offset)).epoch, before_ms);
+}
+
 TEST_P(Recover, loses_no_state_for_damage_below_an_image) {
   rot(3);
   EXPECT_THAT(recover().out, HasSubstr("the same lineage"));
@@ -106,7 +118,7 @@ TEST_P(Recover, puts_a_segment_together_from_two_damaged_copies) {
   rot(25);
   rot(27, "/backup");
   rot(29);
-  EXPECT_THAT(recover({.from = {"/backup"}, .yes = true}).out, HasSubstr("from /backup/journal"));
+  EXPECT_THAT(recover({.from = {"/backup"}, .yes = true}).out, HasSubstr("from /backup"));
   EXPECT_TRUE(disk().read_all(find(27).file) == good);
   EXPECT_EQ(state(), numbers(1, 60));
 }
@@ -114,7 +126,7 @@ TEST_P(Recover, puts_a_segment_together_from_two_damaged_copies) {
 TEST_P(Recover, reads_around_a_file_that_the_disk_cannot_read) {
   ASSERT_THAT(back_up(), Succeeds());
   disk().inject({.op = SimOp::kRead, .path_part = find(27).file, .times = SimFault::kForever});
-  EXPECT_THAT(recover({.from = {"/backup"}, .yes = true}).out, HasSubstr("from /backup/journal"));
+  EXPECT_THAT(recover({.from = {"/backup"}, .yes = true}).out, HasSubstr("from /backup"));
   disk().clear_faults();
   EXPECT_EQ(state(), numbers(1, 60));
 }
@@ -152,7 +164,7 @@ TEST_P(Recover, refuses_a_copy_of_another_lineage) {
   ASSERT_THAT(recover(), Succeeds());
   EXPECT_THAT(recover({.from = {"/backup"}, .yes = true}),
               FailsWith("name a copy of this journal"));
-  EXPECT_THAT(back_up(), FailsWith("name another directory"));
+  EXPECT_THAT(back_up(), FailsWith("name another location"));
 }
 
 TEST_P(Recover, refuses_a_journal_in_use) {

@@ -5,7 +5,9 @@
 #include <functional>
 
 #include "base/result.h"
+#include "fsimage/image_names.h"
 #include "journal/admin/quorum_format.h"
+#include "journal/backup/move/journal_transfer.h"
 #include "journal/node/journal_node.h"
 #include "journal/open/member_images.h"
 #include "journal/quorum/quorum_journal.h"
@@ -208,10 +210,12 @@ RepairSite::Spot RepairSite::find(int number, std::string folder) {
   for (const auto& [path, bytes] : files(folder.empty() ? home : folder)) {
     const std::size_t at = as_text(bytes).find(numbered_text(number));
     const auto name = parse_segment_name(path.substr(path.rfind('/') + 1));
-    if (at == std::string::npos || !name) continue;
+    const bool is_stored = path.find("/tail/") != std::string::npos ||
+                           path.find("/parts/segments.") != std::string::npos;
+    if (at == std::string::npos || (!name && !is_stored)) continue;
     const std::uint64_t offset = round_down(at, kSectorBytes);
     const TxId txid = load_as<FrameHeader>(Bytes(bytes).subspan(offset)).first();
-    if (txid >= name->first) newest = {path, offset, txid.value};  // not an old frame
+    if (!name || txid >= name->first) newest = {path, offset, txid.value};  // not an old frame
   }
   return newest.value();
 }
@@ -230,6 +234,21 @@ testing::Printed RepairSite::recover(RecoverOptions asked) {
 testing::Printed RepairSite::back_up(BackupOptions asked) {
   if (asked.place.empty()) asked.place = options.journal;
   return run([&](JournalConsole& console) { return back_up_journal(console, asked); });
+}
+
+// That layout has the log as a fetch writes it, and the journal's own image files.
+void RepairSite::back_up_in_old_layout() {
+  disk().add_directory("/backup/images");
+  const TransferOptions transfer{.log = {.segment_bytes = 256U << 10, .disk_reserve_bytes = 0}};
+  const JournalUrl url = parse_journal_url(options.journal).value();
+  const Printed fetched = run([&](JournalConsole& console) -> Task<Result<void>> {
+    CO_TRY(co_await fetch_journal(seams(), url, "/backup/journal", transfer, console));
+    co_return ok();
+  });
+  EXPECT_THAT(fetched, Succeeds());
+  for (const auto& [path, bytes] : files(images))
+    if (const std::string name = path.substr(path.rfind('/') + 1); parse_image_name(name))
+      disk().write_all("/backup/images/" + name, bytes);
 }
 
 testing::Printed RepairSite::restore(RestoreOptions asked) {

@@ -88,6 +88,8 @@ class RepairSite {
 
   Printed recover(RecoverOptions asked = {.yes = true});
   Printed back_up(BackupOptions asked = {.directory = "/backup"});
+  // Makes /backup in the layout of a backup by hand of release 0.8.0. The program must be stopped.
+  void back_up_in_old_layout();
   Printed restore(RestoreOptions asked);
   Printed view(Task<void> (*command)(Viewer&), const std::string& path);
   Printed run(const std::function<Task<Result<void>>(JournalConsole&)>& command);

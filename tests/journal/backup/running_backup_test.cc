@@ -159,7 +159,8 @@ TEST_F(BackupByItself, takes_no_image_that_is_damaged_or_of_another_history) {
 TEST_F(BackupByItself, refuses_a_place_that_holds_something_else) {
   add(3);
   ASSERT_THAT(round(), Works());
-  EXPECT_THAT(world.wait(new_process(2, url().path)->round()), EndsWith("a directory of its own"));
+  EXPECT_THAT(world.wait(new_process(2, url().path)->round()),
+              EndsWith("neither empty nor a backup"));
   stop();
   go_to(address_of("store"));
   start();

@@ -309,7 +309,7 @@ TEST_F(JournalInAStore, has_backups_that_fail_their_verification_when_they_fail_
     vault().objects = whole;
   }
   std::size_t noticed = 0;
-  for (const auto& [path, bytes] : files("/backup/journal")) {
+  for (const auto& [path, bytes] : files("/backup")) {
     disk().remove_file(path);
     noticed += is_missed("/backup", path) ? 1 : 0;
     disk().write_all(path, bytes);

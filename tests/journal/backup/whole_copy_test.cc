@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/place.h"
 #include "journal/local/local_journal.h"
 #include "journal/shared/shared_journal.h"
 #include "tests/journal/backup/backup_site.h"
@@ -501,7 +502,7 @@ struct TailSite {
     return world.wait(fetch_journal(cluster.client(), url(), "/copy", small, unheard));
   }
   TxId end_of(const std::string& path) {
-    const JournalUrl copy{.path = path};
+    const JournalUrl copy = world.wait(typed_copy(cluster.client().disk, path)).value();
     return world.wait(kind_of(copy).describe(cluster.client(), copy, unheard)).value()->end().txid;
   }
   RunningBackup new_process() {
@@ -520,7 +521,7 @@ struct TailSite {
   void expect_whole_backups() {
     const TxId needed = acknowledged;
     ASSERT_THAT(back_up(), Succeeds());
-    EXPECT_GE(end_of("/backup/journal"), needed);
+    EXPECT_GE(end_of("/backup"), needed);
     EXPECT_THAT(back_up({.directory = "/backup", .verify = true}), Succeeds());
     RunningBackup running = new_process();
     EXPECT_THAT(world.wait(running.round()), Works());
@@ -528,7 +529,7 @@ struct TailSite {
   }
   void expect_shortfall(const std::string& txids) {
     EXPECT_THAT(back_up(), FailsWith(txids));
-    EXPECT_GT(end_of("/backup/journal"), TxId());
+    EXPECT_GT(end_of("/backup"), TxId());
     EXPECT_THAT(fetch(), EndsWith(txids));
     EXPECT_GT(end_of("/copy"), TxId());
     RunningBackup running = new_process();
@@ -674,8 +675,10 @@ TEST(UnreadImage, in_a_mistyped_folder_is_reported) {
 
 TEST(UnstoredImage, fails_the_backup) {
   UnpurgedSite site("file");
-  site.disk().inject(
-      {.op = SimOp::kRename, .path_part = "/second/images", .times = 9, .error = ENOENT});
+  site.disk().inject({.op = SimOp::kRename,
+                      .path_part = "/second/images",
+                      .times = SimFault::kForever,
+                      .error = ENOENT});
   EXPECT_THAT(site.back_up({.directory = "/second"}), FailsWith("copying the image"));
 }
 

@@ -119,7 +119,7 @@ class Survey:
             return
         run(varve.path, "image", "export", "--secrets", "--output", self.image_export, self.backup)
         if not self.first_image:
-            self.first_image = shutil.copytree(self.backup / "images", "first"), self.image_txid
+            self.first_image = shutil.copytree(self.backup, "first"), self.image_txid
 
     def read(self, command, form):
         reader, question = READERS[command], Question(self, command, form)

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "journal/backup/copy/history_copy.h"
 #include "journal/backup/move/journal_closing.h"
+#include "journal/backup/move/journal_ends.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tests/simulation/simulate/faults.h"
@@ -40,7 +41,7 @@ Task<Result<void>> run_backup(Stage& stage, JournalConsole& console, std::string
     stage.judge.broken(
         fmt::format("varve backup succeeds without the image of txid {}", image.value));
   // If a fault hides the end of the backup now, a later restore checks it.
-  const JournalUrl url = typed_journal(is_address(place) ? place : place + "/journal").value();
+  const JournalUrl url = parse_backup_address(place).value();
   const Time began = stage.now();
   const auto copy = co_await kind_of(url).describe(console.seams(), url, console);
   if (copy && (!is_address(place) || stage.is_calm_since(began)))

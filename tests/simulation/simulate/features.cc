@@ -38,6 +38,7 @@ void let_the_caller_elect(Stage& /*stage*/, Launch& launch) {
 void back_up_by_itself(Stage& stage, Launch& launch) {
   launch.options.backup = stage.vault;
   launch.options.backup_interval = 1s;
+  launch.options.backup_history = 0s;
   launch.options.backup_images_kept = 1 + static_cast<std::uint32_t>(stage.random().below(2));
 }
 

@@ -242,8 +242,12 @@ Task<Result<void>> Host::open() {
 // In a real replica it has a thread of its own.
 void Host::begin_backup() {
   const Options& options = life_->launch.options;
-  const BackupPlan plan{stage().site->url(), images(), parse_backup_address(options.backup).value(),
-                        options.backup_interval, options.backup_images_kept};
+  const BackupPlan plan{stage().site->url(),
+                        images(),
+                        parse_backup_address(options.backup).value(),
+                        options.backup_interval,
+                        options.backup_images_kept.value_or(0),
+                        options.backup_history};
   life_->backup = std::make_unique<RunningBackup>(
       seams(), plan, [this, address = options.backup](const BackupState& backup) {
         TxId& promised = stage().backups[address];

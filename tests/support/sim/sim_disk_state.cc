@@ -19,6 +19,17 @@ std::vector<std::string> SimDiskState::list(const std::string& directory) const 
   return found;
 }
 
+void SimDiskState::rename_directory(const std::string& from, const std::string& to) {
+  std::vector<std::string> moved;
+  for (const auto& [path, names] : directories_)
+    if (path == from || path.starts_with(from + "/")) moved.push_back(path);
+  for (const std::string& path : moved) {
+    auto node = directories_.extract(path);
+    node.key() = to + path.substr(from.size());
+    directories_.insert(std::move(node));
+  }
+}
+
 SimNames* SimDiskState::names(const std::string& directory) {
   auto found = directories_.find(directory);
   return found == directories_.end() ? nullptr : &found->second;

@@ -17,6 +17,8 @@ class SimDiskState {
   bool has_directory(const std::string& path) const { return directories_.contains(path); }
   // Durable at once. Precondition: it does not exist.
   void add_directory(const std::string& path) { directories_.try_emplace(path); }
+  // Durable at once, with all that is below it. Precondition: `to` does not exist.
+  void rename_directory(const std::string& from, const std::string& to);
   // Names of files and directories in it, sorted.
   std::vector<std::string> list(const std::string& directory) const;
 
