@@ -35,7 +35,9 @@ std::vector<OtherNode> MemberWatch::look(const NodeStatus& status) {
     Seen& seen = seen_[address];
     if (!seen.asking && (!seen.ask_again_at || seams_.clock.now() >= *seen.ask_again_at)) {
       seen.asking = true;
-      tasks_.add(ask(address, *journals.begin()));
+      const auto own =
+          std::ranges::find(status.journals, *journals.begin(), &JournalCopyStatus::name);
+      tasks_.add(ask(address, own->name, own->namespace_id));
     }
     if (!seen.answers) continue;
     OtherNode other;
@@ -66,7 +68,7 @@ Task<NodeStatus> MemberWatch::complete(NodeStatus status) {
   co_return kj::mv(status);
 }
 
-Task<void> MemberWatch::ask(std::string address, std::string journal) {
+Task<void> MemberWatch::ask(std::string address, std::string journal, Uuid namespace_id) {
   bool answers = false;
   bool refused = false;
   std::string problem;
@@ -85,6 +87,12 @@ Task<void> MemberWatch::ask(std::string address, std::string journal) {
       answers = opened.has_value();
       problem = answers ? "" : opened.error().text();
       if (!answers) continue;
+      const auto* copy = std::get_if<wire::CopyState>(&opened->opened);
+      if (copy != nullptr && copy->namespace_id != namespace_id) {
+        answers = false;
+        problem = address + " leads to another journal of the name " + journal;
+        break;
+      }
       refused = std::holds_alternative<wire::Refusal>(opened->opened);
       if (const auto* facts = std::get_if<wire::NodeFacts>(&opened->opened))
         journals.emplace(facts->journals.begin(), facts->journals.end());

@@ -48,7 +48,7 @@ class MemberWatch {
 
   // Asks for `journal`, because a node may refuse requests for journals of which this node is not a
   // member.
-  Task<void> ask(std::string address, std::string journal);
+  Task<void> ask(std::string address, std::string journal, Uuid namespace_id);
 
   Seams seams_;
   Signal answered_;

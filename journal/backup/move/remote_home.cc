@@ -123,7 +123,9 @@ class RemoteHome final : public OldHome {
   Task<Result<kj::Own<JournalSource>>> open_quorum(std::optional<ReignFor> reign) {
     QuorumOptions options = move_.options.quorum;
     options.candidacy.moves_to = departure_;
-    return open_quorum_source(move_.seams, move_.from, std::move(options), std::move(reign),
+    JournalUrl url = move_.from;
+    if (seen_.get() != nullptr) url.namespace_id = seen_->namespace_id();
+    return open_quorum_source(move_.seams, std::move(url), std::move(options), std::move(reign),
                               move_.watcher);
   }
 

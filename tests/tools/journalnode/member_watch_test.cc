@@ -51,6 +51,15 @@ TEST_F(MemberWatchTest, finds_the_others_well) {
   }
 }
 
+TEST_F(MemberWatchTest, does_not_take_a_node_of_another_journal_for_a_member) {
+  cluster_.kill(3);
+  wipe_directory(cluster_.machine(3).disk(), "/journal/rm");
+  cluster_.start(3);
+  ASSERT_TRUE(cluster_.world().wait(
+      format_quorum(cluster_.client(), quorum_url({"n3:8485"}, "rm"), {}, seconds(5))));
+  EXPECT_THAT(silent(watch(seconds(2))), ElementsAre("n3:8485"));
+}
+
 TEST_F(MemberWatchTest, looks_for_no_node_where_the_journal_has_moved_to_a_directory) {
   NodeStatus status = cluster_.world().wait(cluster_.node(1).status());
   status.journals[0].configuration.members.push_back(
