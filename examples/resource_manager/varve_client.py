@@ -63,6 +63,7 @@ class Client:
         self.revoked: set[tuple[bytes, bytes]] = set()
         self.connection: http.client.HTTPConnection | None = None
         self.name, self.number = uuid.uuid4().hex, 1
+        self.journal: dict[str, str] = {}  # of the first reply; each later request demands it
         self.read_revocations()
 
     def submit(self, transaction: Json) -> Json:
@@ -100,12 +101,16 @@ class Client:
             try:
                 connection = self.connect()
                 connection.sock.settimeout(self.attempt_s + wait_s)
-                connection.request("POST", f"/v1/{route}", json.dumps(body).encode(), headers)
+                connection.request("POST", f"/v1/{route}", json.dumps(body).encode(),
+                                   headers | self.journal)
                 response = connection.getresponse()
                 reply: Json = json.load(response)
                 if response.status == 200:
+                    if journal := response.getheader("Varve-Journal"):
+                        self.journal = {"Varve-Journal": journal}
                     return reply
-                if response.status < 500 and response.status not in (408, 429):
+                # After 412 another server may still have the right journal.
+                if response.status < 500 and response.status not in (408, 412, 429):
                     raise Refused(response.status, reply)
                 problem = reply["text"]
             except (OSError, http.client.HTTPException) as error:

@@ -65,6 +65,8 @@ struct HttpHeaderNames {
   kj::HttpHeaderTable::Builder builder;
   kj::HttpHeaderId client = builder.add("Varve-Client");
   kj::HttpHeaderId number = builder.add("Varve-Number");
+  kj::HttpHeaderId journal = builder.add("Varve-Journal");
+  kj::HttpHeaderId lineage = builder.add("Varve-Lineage");
   kj::HttpHeaderId origin = builder.add("Origin");
   kj::HttpHeaderId expect = builder.add("Expect");
   kj::Own<kj::HttpHeaderTable> table = builder.build();
@@ -101,6 +103,8 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.host = field(kj::HttpHeaderId::HOST);
   head.client = field(names.client);
   head.number = field(names.number);
+  head.journal = field(names.journal);
+  head.lineage = field(names.lineage);
   head.has_origin = field(names.origin).has_value();
   head.awaits_continue = !is_old && field(names.expect);
   const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);

@@ -32,6 +32,8 @@ struct HttpHead {
   std::optional<std::string> host;
   std::optional<std::string> client;
   std::optional<std::string> number;
+  std::optional<std::string> journal;
+  std::optional<std::string> lineage;
   bool has_origin = false;
   bool awaits_continue = false;
   bool is_last = false;

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/result.h"
+#include "base/uuid.h"
 #include "editlog/format/txid_limit.h"
 #include "library/http/open_api.h"
 #include "library/json/json_element.h"
@@ -109,6 +110,24 @@ ApiResponse api_error(const Error& error, unsigned status, bool is_in_doubt) {
                                          error.code() == ErrorCode::kExpired);
   json.end_object();
   return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
+}
+
+std::string ApiJournal::headers() const {
+  return fmt::format("Varve-Journal: {}\r\nVarve-Lineage: {}\r\n", to_hex(namespace_id), lineage);
+}
+
+Result<void> ApiJournal::check(const std::optional<std::string>& wanted_journal,
+                               const std::optional<std::string>& wanted_lineage) const {
+  const auto journal = wanted_journal ? uuid_from_hex(*wanted_journal) : namespace_id;
+  if (!journal) return bad_field("Varve-Journal", "the 32 hexadecimal digits of a response");
+  const auto number = wanted_lineage ? number_from_text<std::uint64_t>(*wanted_lineage) : lineage;
+  if (!number) return bad_field("Varve-Lineage", "the number of a response");
+  if (*journal == namespace_id && *number == lineage) return ok();
+  return fail(ErrorCode::kForeign,
+              fmt::format("this replica has the journal {}, lineage {}, and the request demands "
+                          "another: the address leads to another cluster, or the journal was "
+                          "restored or repaired",
+                          to_hex(namespace_id), lineage));
 }
 
 Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {

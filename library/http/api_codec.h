@@ -75,6 +75,19 @@ using ApiResponse = HttpResponse;
 // have taken effect, whatever the error is.
 ApiResponse api_error(const Error& error, unsigned status = 0, bool is_in_doubt = false);
 
+// The journal from which a replica answers.
+struct ApiJournal {
+  Uuid namespace_id;
+  std::uint64_t lineage = 0;
+
+  // Varve-Journal and Varve-Lineage, for each response.
+  std::string headers() const;
+  // Compares the values of the same headers in a request. Errors: kForeign: the request demands
+  // another journal or lineage; kInvalidArgument: a value is malformed.
+  Result<void> check(const std::optional<std::string>& wanted_journal,
+                     const std::optional<std::string>& wanted_lineage) const;
+};
+
 class ApiCodec {
  public:
   // The schemas of transactions, queries and calls.

@@ -46,6 +46,10 @@ ApiResponse unread_request(const Error& error, bool is_numbered) {
   return api_error(error, 0, is_numbered && error.code() != ErrorCode::kTooLarge);
 }
 
+ApiResponse other_journal(const Error& error, bool is_in_doubt) {
+  return api_error(error, error.code() == ErrorCode::kForeign ? 412 : 0, is_in_doubt);
+}
+
 }  // namespace
 
 // What the threads of the port share.
@@ -112,6 +116,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     return *place;
   }
   const ApiCodec& codec() { return codec_in(codec_); }
+  ApiJournal current_journal() const { return {shared_.namespace_id, shared_.lineage}; }
 
   Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
@@ -200,6 +205,11 @@ class ApiServer::OnThread final : public IoPort::Part {
     } else {
       response = unread_request(head.error(), head.error().code() == ErrorCode::kBusy);
     }
+    // The lineage may have risen while the replica had the request.
+    const ApiJournal journal = current_journal();
+    if (response.status == 200)
+      if (const Result<void> same = journal.check(head->journal, head->lineage); !same)
+        response = other_journal(same.error(), route != ApiRoute::kQuery);
     if ((response.status == 429 || response.status == 504) && peer.rights().write &&
         route != ApiRoute::kQuery)
       shared_.load.turn_away();
@@ -207,6 +217,7 @@ class ApiServer::OnThread final : public IoPort::Part {
       const std::scoped_lock lock(counts_.mutex);
       ++counts_.responses[{route, response.status}];
     }
+    response.headers += journal.headers();
     peer.deadline = clock_.now() + (kApiTransferTimeout * (1 + (response.content().size() >> 20U)));
     peer.is_sending = true;
     kj::Promise<void> sending = stream.send(std::move(response));
@@ -256,6 +267,8 @@ class ApiServer::OnThread final : public IoPort::Part {
     // A browser names the page in each POST, and would show the operator's certificate for it.
     if (head.has_origin)
       return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
+    if (const Result<void> same = current_journal().check(head.journal, head.lineage); !same)
+      return other_journal(same.error(), is_numbered);
     if (is_document && (peer.rights().read || peer.rights().write))
       return ApiResponse{.body = codec().open_api()};
     const bool reads = route == ApiRoute::kQuery;

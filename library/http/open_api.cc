@@ -105,6 +105,10 @@ class OpenApiWriter {
       json_.end_object();
     };
     json_.begin_array("parameters");
+    parameter("Varve-Journal", "header", "A replica of another journal answers with 412.",
+              [&] { text("^[0-9a-f]{32}$"); });
+    parameter("Varve-Lineage", "header", "A replica of another lineage answers with 412.",
+              [&] { integer(0, kExactMax); });
     if (which == ApiRoute::kSubmit) {
       parameter("Varve-Client", "header", "A random name of this client.",
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiClientBytesMax)); });
@@ -121,6 +125,22 @@ class OpenApiWriter {
     json_.end_array();
   }
 
+  void response_headers(bool may_repeat) {
+    const auto header = [this](const char* name, const char* type, const char* text) {
+      object(name, [&] {
+        json_.field("description", text);
+        plain("schema", type);
+      });
+    };
+    object("headers", [&] {
+      header("Varve-Journal", "string", "The journal's namespace. A restore changes it.");
+      header("Varve-Lineage", "integer", "Rises when a repair gives up transactions.");
+      if (may_repeat)
+        header("Varve-Repeat", "boolean",
+               "An earlier request has used this number, and got this reply.");
+    });
+  }
+
   void responses(ApiRoute which, const ApiTypes& types) {
     const Fill properties = [&] {
       for (const char* name : {"txid", "code"})
@@ -132,12 +152,7 @@ class OpenApiWriter {
     };
     object("200", [&] {
       json_.field("description", "The program's reply");
-      if (which == ApiRoute::kSubmit)
-        object("headers/Varve-Repeat", [&] {
-          json_.field("description",
-                      "An earlier request has used this number, and got this reply.");
-          plain("schema", "boolean");
-        });
+      response_headers(which == ApiRoute::kSubmit);
       content(types.request.has_value(), [&] {
         json_.field("type", "object");
         object("properties", properties);
@@ -146,6 +161,7 @@ class OpenApiWriter {
     });
     object("default", [&] {
       json_.field("description", "An error");
+      response_headers(false);
       content(true, [&] { json_.field("$ref", "#/components/schemas/Varve_Error"); });
     });
   }

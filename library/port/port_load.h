@@ -5,6 +5,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <list>
@@ -13,6 +14,7 @@
 #include "base/clock.h"
 #include "base/network.h"
 #include "base/task.h"
+#include "varve/types.h"
 
 namespace varve {
 
@@ -77,6 +79,8 @@ class PortLoad {
 struct SharedWithHttp {
   PortLoad load;
   DescriptorPool descriptors;
+  Uuid namespace_id{};                     // of the journal; set before the port opens
+  std::atomic<std::uint64_t> lineage = 0;  // rises if the replica reopens a repaired journal
 };
 
 }  // namespace varve

@@ -75,6 +75,22 @@ class WithSchema(ClusterTest):
         self.assertEqual(set(document["components"]["schemas"]["Operation"]["properties"]),
                          {"register", "submit", "finish"})
 
+    def test_each_response_names_the_journal_and_a_request_can_demand_it(self):
+        link = self.link()
+        journal = self.ok(link.ask("query", NO_JOB)).headers["Varve-Journal"]
+        self.assertIn(journal, self.cluster.varve("journal", "status", "--json"))
+        for host in HOSTS:
+            self.ok(self.link(host=host).ask("query", NO_JOB, f"Varve-Journal: {journal}",
+                                             "Varve-Lineage: 0"))
+        with self.nothing_logged():
+            for demand, status in ((f"Varve-Journal: {'0' * 31}1", 412), ("Varve-Lineage: 1", 412),
+                                   ("Varve-Journal: main", 400), ("Varve-Lineage: -1", 400)):
+                for route, body in (("submit", job()), ("query", NO_JOB), ("call", {})):
+                    response = link.ask(route, body, demand)
+                    self.refused(response, status, "restored" if status == 412 else "Varve-")
+                    self.assertEqual((response.headers["Varve-Journal"],
+                                      response.headers["Varve-Lineage"]), (journal, "0"))
+
     def test_each_replica_takes_each_route(self):
         self.ok(self.link("worker1").ask(
             "submit", {"register": {"name": "worker1", "leaseMs": 3_600_000}}))
