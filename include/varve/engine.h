@@ -28,8 +28,8 @@
 namespace varve {
 
 struct Options {
-  // Where the log lives: "file:///var/lib/rm/journal" (a local directory; created when its parent
-  // exists), "shared:///mnt/rm/journal" (a directory that several machines share; see
+  // Where the log lives: "file:///var/lib/rm/journal" (a local directory; `varve journal format`
+  // makes it), "shared:///mnt/rm/journal" (a directory that several machines share; see
   // docs/operating/shared-directory.md), or "quorum://h1:8485,h2:8485,h3:8485/rm1" (journal nodes
   // that were formatted for it; any member that answers names the others). "memory:NAME" is for
   // your tests: it is gone with the process, and until then the same name is the same journal.
@@ -119,9 +119,9 @@ struct Options {
   // is mapped into memory. When its file system fails, the process may end with SIGBUS.
   bool apply_notes = true;
 
-  // A start makes the journal when there is none at the address, and image_directory has never been
-  // used with one. False: it fails with kNotFound, and `varve journal format` makes the journal.
-  bool create_if_missing = true;
+  // A start makes a journal without nodes if the address has none, and image_directory has never
+  // had one. A volume that is not mounted then gives an empty state, so this is for tests and toys.
+  bool create_if_missing = false;
 
   // The backup keeps all that a restore of any moment of this time needs. Not set: as the backup
   // has stored it; a new backup has seven days.

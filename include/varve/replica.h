@@ -145,7 +145,7 @@ struct ReplicaOptions {
   std::chrono::milliseconds start_patience{0};
   // start() formats a quorum when no node has a journal of that name that was used, and this
   // replica has never used a journal. All nodes must answer then, and name this program in
-  // `admins`. Several replicas may do so at once. Options::create_if_missing can forbid it.
+  // `admins`. Several replicas may do so at once.
   bool format_if_empty = false;
 
   // --- Queries: docs/programming/clients.md ---

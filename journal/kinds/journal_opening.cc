@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "base/uuid.h"
 #include "journal/directory_member.h"
+#include "journal/kinds/format_advice.h"
 #include "journal/kinds/journal_kind.h"
 
 namespace varve {
@@ -24,7 +25,8 @@ std::string advice_for(const UsedJournal& used, const std::string& images) {
 }
 
 // Explains why the missing journal was not created.
-Error not_made(const Error& missing, const RecalledJournal& used, const std::string& images) {
+Error not_made(const Error& missing, const RecalledJournal& used, const std::string& images,
+               const std::string& advice) {
   if (!used)
     return {used.error().code(), fmt::format("{}, and this replica may have used one: {}",
                                              missing.text(), used.error().text())};
@@ -32,11 +34,7 @@ Error not_made(const Error& missing, const RecalledJournal& used, const std::str
     return {ErrorCode::kForeign,
             fmt::format("{}, but {}", missing.text(), advice_for(*journal, images)),
             ErrorCause::kNoJournal};
-  return {ErrorCode::kNotFound,
-          missing.text() +
-              ", and the option create_if_missing is off: correct the address, or make the journal "
-              "with `varve journal format`",
-          ErrorCause::kNoJournal};
+  return {missing.code(), fmt::format("{}: {}", missing.text(), advice), ErrorCause::kNoJournal};
 }
 
 // Accepts a higher lineage, because a repair begins one. A lower lineage is a history that a repair
@@ -89,10 +87,9 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
   Options allowed = options;
   allowed.create_if_missing = options.create_if_missing && used && !*used;
   Result<OpenedJournal> opened = co_await open_any(seams, url, allowed, images);
-  // An open never creates a journal on nodes.
-  if (!opened && opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing &&
-      !traits().has_nodes)
-    co_return fail(not_made(opened.error(), used, images));
+  if (!opened && (opened.error().cause() == ErrorCause::kNoJournal ||
+                  (opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing)))
+    co_return fail(not_made(opened.error(), used, images, format_advice(url, options)));
   if (!opened) co_return fail(opened.error());
   const UsedJournal found = used_journal_of(*opened->journal, options.journal);
   // A read that has failed may succeed now, and the record is about to be replaced.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
 #include "journal/directory_member.h"
+#include "journal/kinds/format_advice.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_reports.h"
 #include "journal/kinds/replica_survey.h"
@@ -67,10 +69,21 @@ Task<Result<kj::Own<Listener>>> listen_for_submissions(Network& network, IoThrea
   }
 }
 
+Task<Result<OpenedJournal>> open_and_tell(JournalOpener opener, SharedWithHttp* http) {
+  CO_ASSIGN_OR_RETURN(OpenedJournal opened, co_await opener());
+  // The threads of the port read the namespace without a lock, and it stays the same once they run.
+  if (http->namespace_id != opened.journal->namespace_id())
+    http->namespace_id = opened.journal->namespace_id();
+  http->lineage = opened.journal->lineage();
+  co_return kj::mv(opened);
+}
+
 // Makes one attempt to start. Moves from `listener` only on success.
 Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Listener>& listener,
                               StartedReplica& started) {
   JournalOpener opener = journal_opener(seams, parts.url, parts.options, parts.images);
+  if (parts.host.http != nullptr)
+    opener = std::bind_front(open_and_tell, std::move(opener), parts.host.http);
   const ReplicaOptions& roles = parts.roles;
   LeaderConfig config = leader_config(parts.options, parts.url, parts.backup);
   config.on_load = parts.host.on_load;
@@ -173,8 +186,8 @@ StartAttempts::StartAttempts(Seams seams, JournalUrl url, const Options& options
       url_(std::move(url)),
       images_(std::move(images)),
       quorum_patience_(options.quorum_patience),
-      creates_(options.create_if_missing),
-      formats_(roles.format_if_empty && creates_ && kind_of(url_).traits().has_nodes),
+      format_advice_(format_advice(url_, options)),
+      formats_(roles.format_if_empty && kind_of(url_).traits().has_nodes),
       patience_(formats_ ? std::max(roles.start_patience, quorum_patience_) : roles.start_patience),
       began_(seams.clock.now()) {}
 
@@ -212,10 +225,8 @@ Task<Result<void>> StartAttempts::see_to_format() {
       co_return fail(*std::move(unfinished));
   if (!formats_ && lacking == found.nodes.end()) co_return ok();  // the open reports silent nodes
   if (!formats_)
-    co_return fail(ErrorCode::kBusy,
-                   fmt::format("no journal {} on {} yet: format it first with `varve journal "
-                               "format`, or restore it",
-                               url_.name, lacking->address));
+    co_return fail(ErrorCode::kBusy, fmt::format("no journal {} on {} yet: {}", url_.name,
+                                                 lacking->address, format_advice_));
   // Sort the nodes, so that all replicas begin at the same node, which lets only one of them
   // format.
   JournalUrl sorted = url_;
@@ -240,9 +251,9 @@ bool StartAttempts::may_pass(const Error& error) const {
     case ErrorCode::kIo:
     case ErrorCode::kClosed:
       return kind_of(url_).traits().far_away;
+    // After a wait, the awaited command may still hold the lock, or may not have made each file.
+    case ErrorCode::kLocked:
     case ErrorCode::kNotFound:
-      return !creates_;
-    case ErrorCode::kLocked:  // after a wait, the awaited command may still hold the lock
       return !said_.empty();
     default:
       return false;

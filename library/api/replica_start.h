@@ -54,7 +54,7 @@ class StartAttempts {
   const JournalUrl url_;
   const std::string images_;
   const std::chrono::milliseconds quorum_patience_;
-  const bool creates_;
+  const std::string format_advice_;
   const bool formats_;
   const std::chrono::milliseconds patience_;
   const std::chrono::nanoseconds began_;

@@ -28,6 +28,9 @@ if(TARGET counter)
     set(own_ports ${PROJECT_SOURCE_DIR}/tests/manual/own_ports)
     add_test(NAME examples.kv_runs_alone
       COMMAND ${own_ports} ${CMAKE_CURRENT_SOURCE_DIR}/kv_runs_alone $<TARGET_FILE_DIR:varve>)
+    add_test(NAME examples.kv_waits_for_its_volume
+      COMMAND ${own_ports} ${CMAKE_CURRENT_SOURCE_DIR}/kv_waits_for_its_volume
+              $<TARGET_FILE_DIR:varve>)
     add_test(NAME examples.the_guide_works_as_it_is_written
       COMMAND ${own_ports} ${CMAKE_CURRENT_SOURCE_DIR}/guide_works $<TARGET_FILE_DIR:varve>
               $<TARGET_FILE_DIR:namespace-server> ${PROJECT_SOURCE_DIR}/docs/programming/guide.md)
@@ -37,6 +40,7 @@ if(TARGET counter)
       COMMAND ${own_ports} ${PROJECT_SOURCE_DIR}/tests/tools/setup/older_folder
               $<TARGET_FILE_DIR:varve>)
     set_tests_properties(examples.kv_runs_alone examples.the_guide_works_as_it_is_written
+                         examples.kv_waits_for_its_volume
                          examples.a_folder_of_daemons_lives_through_the_printed_steps
       PROPERTIES RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)
     set_tests_properties(manual.a_cluster_lives_through_the_printed_steps

@@ -46,6 +46,7 @@ class UsedDirectory : public ::testing::Test {
   UsedDirectory() {
     options_.segment_bytes_max = std::uint64_t{64} << 10;
     options_.disk_reserve_bytes = 0;
+    options_.create_if_missing = true;
   }
   ~UsedDirectory() noexcept override {}
 
@@ -132,8 +133,6 @@ TEST_F(UsedDirectory, empty_nodes_are_formatted_only_by_a_replica_without_a_past
   EXPECT_FALSE(formats_empty_nodes());
   wipe_directory(world().disk(), "/images");
   options_.create_if_missing = false;
-  EXPECT_FALSE(formats_empty_nodes());
-  options_.create_if_missing = true;
   EXPECT_TRUE(formats_empty_nodes());
 }
 

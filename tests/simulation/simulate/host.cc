@@ -45,10 +45,8 @@ Launch launch_of(Stage& stage, Host& host) {
   options.prepared_segments = 1 + static_cast<std::uint32_t>(stage.random().below(2));
   options.disk_reserve_bytes = 0;
   options.image_chunk_bytes = 4096;
-  if (stage.journal_is_coming) {
-    options.create_if_missing = false;
-    launch.roles.start_patience = kForEver;
-  }
+  options.create_if_missing = !stage.journal_is_coming;
+  if (stage.journal_is_coming) launch.roles.start_patience = kForEver;
   for (const Feature& feature : features())
     if (feature.configure != nullptr && stage.has(feature.name)) feature.configure(stage, launch);
   if (stage.trial_options) stage.trial_options(options);
