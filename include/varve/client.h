@@ -36,8 +36,8 @@ class MessageBytes;
 
 struct ClientOptions {
   std::string journal;  // of the resource manager; not a file:// journal
-  // Its name must be among the `readers` of the journal nodes. The replicas need it in `writers`
-  // for submit(), and in `readers` for query().
+  // The journal nodes need "status:NAME" in their `readers`. The replicas need the name in
+  // `writers` for submit(), and in `readers` for query().
   TlsFiles tls;
 
   // Empty, unless transactions must travel by a transport of your own. Your server then gives them

@@ -46,7 +46,8 @@ bool is_node_name(std::string_view text) {
 }
 // A name that begins with a dot is refused: OpenSSL would accept all names below it.
 bool is_certificate_name(std::string_view text) {
-  if (text.starts_with(kBelow)) text.remove_prefix(std::string_view(kBelow).size());
+  if (text.starts_with(kBelow) || text.starts_with(kStatusOnly))
+    text.remove_prefix(text.find(':') + 1);
   return is_word(text, 253) && text.front() != '.' && text.front() != '-';
 }
 bool is_elector(std::string_view text) {
@@ -93,7 +94,7 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(node.http)}, kAddressOrEmpty,
        "Address of the status page and the metrics; empty: they are not served.", {.key = "http"}},
       {{FIELD(node.http_hosts), FIELD(service.http_hosts)}, kNames,
-       "Further host names under which browsers may open the pages. IP addresses, localhost, the "
+       "Further host names of the pages and of the HTTP interface. IP addresses, localhost, the "
        "host's name and the hosts of a file's addresses are always allowed.",
        {.key = "http_names"}},
       {{FIELD(node.name)}, kNodeName,
@@ -144,15 +145,16 @@ std::vector<OptionRow> make_option_table() {
        {.key = "tls.writers", .yarn_key = "node.clients"}},
       {{FIELD(node.readers)}, kNames,
        "Names of certificates that may read: standbys and viewers. The members of a journal always "
-       "may.", {.key = "tls.readers", .yarn_key = "node.clients"}},
+       "may. An entry status:NAME gives only the status.",
+       {.key = "tls.readers", .yarn_key = "node.clients"}},
       {{FIELD(node.admins)}, kNames,
        "Names of certificates that may format journals and change members.",
        {.key = "tls.admins", .yarn_key = "node.clients"}},
       {{FIELD(node.tls_handshake_max)}, time_range(100, 60'000),
        "Timeout of a TLS handshake.", {.key = "tls.handshake_ms"}},
       {{FIELD(node.allow_insecure), FIELD(replica.allow_insecure)}, kTrueOrFalse,
-       "Permits serving other machines without TLS, which is refused otherwise. The pages never "
-       "use TLS.", {.key = "tls.allow_insecure"}},
+       "Permits serving other machines and other users without TLS, which is refused otherwise. "
+       "The pages never use TLS.", {.key = "tls.allow_insecure"}},
 
       // A replica's journal.
       {{FIELD(engine.journal), FIELD(client.journal)}, kPlace,

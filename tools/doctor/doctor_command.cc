@@ -151,12 +151,12 @@ void check_node_config(const std::string& path, Diagnosis::Duration lease, std::
   const bool has_name = !listen.is_ip_address() && listen.host != "*";
   if (config.uses_tls())
     check_tls_files(config.node.tls, has_name ? listen.host : "", now_s, diagnosis);
-  if (const auto names = log_readers_below_a_domain(config); !names.empty())
-    diagnosis.warning("permissions", path,
-                      fmt::format("these clients are below a domain, but can read the log and the "
-                                  "images: {}",
-                                  fmt::join(names, ", ")),
-                      "unless you want that, name them in `varve cluster client` again");
+  if (const auto names = unasked_log_readers(config); !names.empty())
+    diagnosis.warning(
+        "permissions", path,
+        fmt::format("these older clients can read the whole log and the images: {}",
+                    fmt::join(names, ", ")),
+        "name them in `varve cluster client` again, with --read-log only if they need the log");
   check_disk({config.node.directory, false, bytes_for_a_log(config)}, lease, diagnosis);
 }
 

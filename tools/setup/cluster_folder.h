@@ -60,7 +60,7 @@ struct ClusterOrder {
   std::string program;  // that runs a host's node; empty: journalnode
   bool may_read = false;
   bool may_write = false;
-  bool may_read_log = false;  // also below a domain
+  bool may_read_log = false;
   AuthorityStage stage = AuthorityStage::kTrust;
   bool new_keys = false;              // with the new authority
   std::string balancer;               // as typed; empty: as the folder has it
@@ -73,7 +73,6 @@ struct ClusterFiles {
   std::vector<std::string> clients;  // the same
   std::vector<HostPort> others;      // that need `change`, or the new revocation list
   PeerChange change;
-  std::vector<std::string> log_readers;  // those of `clients` that may read the log afterwards
   bool has_new_keys = false;             // of `hosts` and `clients`
   bool revokes_later = false;            // the keys of the removed hosts are still needed
   std::vector<std::string> written;

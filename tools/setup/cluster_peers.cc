@@ -12,7 +12,6 @@
 #include "base/os_error.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
-#include "journal/node/peer_roles.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
@@ -139,7 +138,18 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
                   fmt::format("name \"{0}\": expected one below {1}, such as {0}.{1}", name,
                               domain.front()));
   PeerChange& change = folder.done.change;
-  std::erase_if(change.removed, [&](const std::string& name) { return !folder.is_client(name); });
+  // A new name needs no step on the hosts, unless a list has an older entry for that name.
+  std::set<std::string> listed;
+  for (const HostPort& host : folder.hosts) {
+    ASSIGN_OR_RETURN(const AllOptions config,
+                     read_host_config(folder.home / host.host / kConfigFile));
+    for (const auto* list : {&config.node.writers, &config.node.readers, &config.node.admins,
+                             &config.replica.writers, &config.replica.readers})
+      for (const std::string& name : *list) listed.insert(plain_host_name(name));
+  }
+  std::erase_if(change.removed, [&](const std::string& name) {
+    return !folder.is_client(name) && !listed.contains(name);
+  });
   if (!change.readers.empty()) change.readers = entry;
   if (!change.writers.empty()) change.writers = entry;
   folder.done.others.clear();
@@ -160,21 +170,17 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
 }
 
 // Precondition: the configurations are not replaced yet.
-Result<void> note_permissions(ClusterFolder& folder) {
+Result<void> check_permissions(ClusterFolder& folder) {
   std::vector<AllOptions> configs;
-  std::set<std::string> log_readers;
   for (const HostPort& host : folder.hosts) {
-    ASSIGN_OR_RETURN(AllOptions config, read_host_config(folder.home / host.host / kConfigFile));
-    const PeerList readers = changed_config(config, folder.done.change).node.readers;
-    for (const std::string& name : folder.done.clients)
-      if (readers.find({name}) != nullptr) log_readers.insert(name);
-    configs.push_back(std::move(config));
+    ASSIGN_OR_RETURN(configs.emplace_back(),
+                     read_host_config(folder.home / host.host / kConfigFile));
   }
-  folder.done.log_readers.assign(log_readers.begin(), log_readers.end());
   std::set<std::string> others = folder.clients;
   for (const std::string& name : folder.done.clients) others.erase(name);
-  folder.done.warnings = unasked_permissions(configs, folder.done.change, folder.done.clients,
-                                             {others.begin(), others.end()});
+  ASSIGN_OR_RETURN(folder.done.warnings,
+                   unasked_permissions(configs, folder.done.change, folder.done.clients,
+                                       {others.begin(), others.end()}));
   return ok();
 }
 
@@ -268,7 +274,7 @@ Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
     if (folder.is_host(name))
       return fail(wrong_host(name, "a client cannot have the name of a host"));
   if (order.domain) TRY(grant_to_domain(folder, *order.domain));
-  TRY(note_permissions(folder));
+  TRY(check_permissions(folder));
   TRY(spread_change(folder));
   for (const std::string& name : folder.done.clients)
     if (!folder.is_client(name)) TRY(write_client(folder, name));
@@ -310,7 +316,14 @@ Result<EditedConfig> edit_config(const ConfigOrder& order) {
   std::vector<std::string> named = change.readers;
   named.insert(named.end(), change.writers.begin(), change.writers.end());
   named.insert(named.end(), change.log_readers.begin(), change.log_readers.end());
-  EditedConfig result{edited != text, unasked_permissions({config}, change, named, {})};
+  std::set<std::string> others;
+  for (const auto* list : {&config.replica.readers, &config.replica.writers})
+    for (const std::string& name : *list) others.insert(plain_host_name(name));
+  for (const auto* list : {&named, &change.removed})
+    for (const std::string& name : *list) others.erase(name);
+  EditedConfig result{edited != text, {}};
+  ASSIGN_OR_RETURN(result.warnings,
+                   unasked_permissions({config}, change, named, {others.begin(), others.end()}));
   if (!result.is_changed) return result;
   Drafts drafts;
   TRY(drafts.replacement(order.file, edited));

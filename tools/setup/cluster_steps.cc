@@ -216,8 +216,8 @@ NextSteps steps_after_add(const ClusterOrder& order, const ClusterFiles& files) 
 
 NextSteps steps_after_client(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
-  if (!files.log_readers.empty())
-    steps.say(some_names(files.log_readers) + " can read the whole log and the images.");
+  if (!files.change.log_readers.empty())
+    steps.say(some_names(files.change.log_readers) + " can read the whole log and the images.");
   steps.edit_on_hosts();
   if (!files.others.empty()) steps.wait_for_names();
   if (order.domain) {

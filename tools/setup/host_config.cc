@@ -67,17 +67,19 @@ PeerList all_entries(const AllOptions& config) {
   return entries;
 }
 
-// A client asks the nodes where the replicas are, so it needs an entry in their `readers`. Its own
-// name there opens the log too, and its domain's entry does not.
+// A client asks the nodes where the replicas are, so it needs an entry in their `readers`. Its bare
+// name there opens the log too. The entry for the status tells such a name from one that an earlier
+// release has written unasked.
 std::vector<std::string> entries_at_nodes(const AllOptions& config, const PeerChange& change) {
   const PeerList known = all_entries(config);
   std::vector<std::string> entries;
   for (const auto* names : {&change.readers, &change.writers})
     for (const std::string& name : *names) {
-      const std::string* domain = known.domain_of(name);
-      entries.push_back(domain == nullptr ? name : *domain);
+      const std::string* domain = name.starts_with(kBelow) ? &name : known.domain_of(name);
+      entries.push_back(domain == nullptr ? kStatusOnly + name : *domain);
     }
-  entries.insert(entries.end(), change.log_readers.begin(), change.log_readers.end());
+  for (const std::string& name : change.log_readers)
+    entries.insert(entries.end(), {kStatusOnly + name, name});
   return entries;
 }
 
@@ -180,7 +182,9 @@ std::string changed_address(const std::string& journal, const PeerChange& change
 
 AllOptions changed_config(AllOptions config, const PeerChange& change) {
   config.engine.journal = changed_address(config.engine.journal, change);
-  const std::set<std::string> removed = plain_names(change.removed);
+  std::set<std::string> removed = plain_names(change.removed);
+  for (const std::string& name : change.removed)
+    removed.insert(kStatusOnly + plain_host_name(name));
   const auto is_removed = [&](auto& name) { return removed.contains(plain_host_name(name)); };
   std::erase_if(config.node.admins, is_removed);
   for (auto* list : {&config.node.writers, &config.node.readers, &config.replica.writers,
@@ -230,11 +234,13 @@ Result<std::string> changed_config_text(std::string text, const std::string& pat
   return text;
 }
 
-std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& configs,
-                                             const PeerChange& change,
-                                             const std::vector<std::string>& named,
-                                             const std::vector<std::string>& others) {
-  std::map<std::string, std::set<std::string>> clients;  // by the end of the warning
+Result<std::vector<std::string>> unasked_permissions(const std::vector<AllOptions>& configs,
+                                                     const PeerChange& change,
+                                                     const std::vector<std::string>& named,
+                                                     const std::vector<std::string>& others) {
+  using Clients = std::map<std::string, std::set<std::string>>;  // by the end of the sentence
+  Clients by_domain;
+  Clients by_name;
   for (const AllOptions& config : configs) {
     const auto before = permission_lists(config);
     const AllOptions changed = changed_config(config, change);
@@ -242,16 +248,11 @@ std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& conf
     AllOptions wanted = changed_config({}, change);
     wanted.node.readers = entries_at_nodes(changed, change);
     const auto asked = permission_lists(wanted);
-    // A new domain takes nothing from a client that it covers.
-    const std::set<std::string> known = plain_names(log_readers_below_a_domain(config));
-    for (const std::string& name : log_readers_below_a_domain(changed))
-      if (!known.contains(name) && !is_among(named, name))
-        clients["may still read the log; to end that, name it in `varve cluster client` again"]
-            .insert(name);
     for (std::size_t i = 0; i < after.size(); ++i) {
       const auto compare = [&](const std::string& name, const PermissionList& expected) {
         const std::string* entry = after[i].entry_for(name);
         if (entry == nullptr || expected.entry_for(name) != nullptr) return;
+        Clients& clients = entry->starts_with(kBelow) ? by_domain : by_name;
         clients[fmt::format("may also {}, because {} has the entry {}", after[i].allows,
                             after[i].key, *entry)]
             .insert(name);
@@ -260,20 +261,35 @@ std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& conf
       for (const std::string& name : others) compare(name, before[i]);
     }
   }
-  std::vector<std::string> warnings;
-  warnings.reserve(clients.size());
-  for (const auto& [end, names] : clients)
-    warnings.push_back(fmt::format("{} {}", some_names({names.begin(), names.end()}), end));
-  return warnings;
+  const auto sentences = [](const Clients& clients) {
+    std::vector<std::string> all;
+    all.reserve(clients.size());
+    for (const auto& [end, names] : clients)
+      all.push_back(fmt::format("{} {}", some_names({names.begin(), names.end()}), end));
+    return all;
+  };
+  if (by_domain.empty()) return sentences(by_name);
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("nothing is changed, or else {}; choose another name or domain, or name "
+                          "these clients with all "
+                          "permissions of the domain",
+                          fmt::join(sentences(by_domain), "; ")));
 }
 
-std::vector<std::string> log_readers_below_a_domain(const AllOptions& config) {
+std::vector<std::string> unasked_log_readers(const AllOptions& config) {
   const PeerList known = all_entries(config);
+  const PeerList at_nodes = config.node.readers;
+  const PeerList readers = config.replica.readers;
+  const PeerList writers = config.replica.writers;
   std::set<std::string> names = plain_names(config.node.readers);
-  // Hosts and operators are no clients, although a domain may cover their names.
+  // Hosts and operators are no clients, although they query and submit too.
   for (const auto* list : {&config.node.writers, &config.node.admins})
     for (const std::string& name : *list) names.erase(plain_host_name(name));
-  std::erase_if(names, [&](const std::string& name) { return known.domain_of(name) == nullptr; });
+  std::erase_if(names, [&](const std::string& name) {
+    const bool is_client = readers.find({name}) != nullptr || writers.find({name}) != nullptr ||
+                           known.domain_of(name) != nullptr;
+    return !is_client || at_nodes.find_status({name}) != nullptr;
+  });
   return {names.begin(), names.end()};
 }
 

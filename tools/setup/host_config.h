@@ -17,9 +17,7 @@ struct PeerChange {
   std::vector<HostPort> hosts;       // may write and read everywhere, and have a node
   std::vector<std::string> readers;  // clients that may query
   std::vector<std::string> writers;  // clients that may submit
-  // Clients that may read the log, also when they are below a domain. Other names in `readers` and
-  // `writers` may read the log unless they are below a domain.
-  std::vector<std::string> log_readers;
+  std::vector<std::string> log_readers;  // clients that may read the log and the images
 };
 
 // The journal and the lists of names are those of `shared`. A host with a loopback name runs from
@@ -39,16 +37,17 @@ AllOptions changed_config(AllOptions config, const PeerChange& change);
 Result<std::string> changed_config_text(std::string text, const std::string& path,
                                         const PeerChange& change);
 
-// One warning for each entry that gives clients a permission which `change` does not ask for, in
-// any of these configurations once they are changed. For `others`, which the command does not name,
-// only a new permission counts.
-std::vector<std::string> unasked_permissions(const std::vector<AllOptions>& configs,
-                                             const PeerChange& change,
-                                             const std::vector<std::string>& named,
-                                             const std::vector<std::string>& others);
+// Finds the entries that give clients a permission which `change` does not ask for, in any of these
+// configurations once they are changed. For `others`, which the command does not name, only a new
+// permission counts. Returns one warning for each entry with a client's own name.
+// kInvalidArgument: such an entry is a domain.
+Result<std::vector<std::string>> unasked_permissions(const std::vector<AllOptions>& configs,
+                                                     const PeerChange& change,
+                                                     const std::vector<std::string>& named,
+                                                     const std::vector<std::string>& others);
 
-// The clients below a domain of this configuration that may read the log nevertheless.
-std::vector<std::string> log_readers_below_a_domain(const AllOptions& config);
+// The clients that may read the log, although no command has given them `log_readers`.
+std::vector<std::string> unasked_log_readers(const AllOptions& config);
 
 // On loopback each further host has the next usual port.
 inline constexpr std::uint16_t kNodePort = 8485;

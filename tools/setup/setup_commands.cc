@@ -288,8 +288,7 @@ void add_edit(CLI::App& group, Command& chosen) {
   list("--host", order->hosts, "HOST[:PORT] has a node and a replica, which write and read");
   list("--reader", order->readers, "this client may query");
   list("--writer", order->writers, "this client may submit");
-  list("--log-reader", order->log_readers,
-       "this client may read the log and the images, also below a domain");
+  list("--log-reader", order->log_readers, "this client may read the log and the images");
   command.add_flag("--json", *json, "print one JSON object");
   command.final_callback(
       [order, json, &chosen] { chosen = [order, json] { return run_edit(*order, *json); }; });
@@ -330,11 +329,10 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   client.add_flag("--read", user.may_read, "it may query");
   client.add_flag("--write", user.may_write, "it may submit");
   client
-      .add_option("--below", user.domain,
-                  "give these permissions to all names below this domain; they cannot read the log")
+      .add_option("--below", user.domain, "give these permissions to all names below this domain")
       ->type_name("DOMAIN");
   client.add_flag("--read-log", user.may_read_log,
-                  "it may read the log and the images, as each client outside a domain may");
+                  "it may read the log and the images, which have the data of all clients");
   add_valid_for(client, user);
 
   CLI::App& remove = *group.add_subcommand(

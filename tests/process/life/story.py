@@ -148,6 +148,9 @@ def renew(cluster):
 
 def lose_client_key(cluster):
     """That client takes its new key while it runs."""
+    if not cluster.store:  # a process follows the log with that key
+        cluster.varve("cluster client", "--read", "--write", "--read-log", "shop")
+        eventually(lambda: cluster.varve.poll("log stat", "--profile", "cluster/shop/profile.toml"))
     keys.replace_key(cluster, "shop", "shop/client", lagging=cluster.hosts[1])
 
 

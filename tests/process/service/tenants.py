@@ -185,7 +185,7 @@ class Tenants(Stage):
     def test_each_port_logs_who_is_refused(self):
         self.varve("cluster init", HOSTS[0])
         self.varve("cluster client", "--read", "--below", "readers", "rita.readers")
-        self.varve("cluster client", "--write", "--below", "writers", "walt.writers")
+        self.varve("cluster client", "--write", "walt.writers")
         file_of(HOSTS[0]).write_text(file_of(HOSTS[0]).read_text() + SMALL_LOG)
         self.begin(HOSTS[:1])
         self.submit("walt.writers", NOTE_OF_BOB)
