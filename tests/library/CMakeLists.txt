@@ -16,6 +16,7 @@ varve_test(ha
     moving_state_test.cc
     numbered_client_test.cc
     options_test.cc
+    plain_ports_test.cc
     poison_transaction_test.cc
     quorum_replica_test.cc
     replica_core_test.cc
