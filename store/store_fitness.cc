@@ -72,32 +72,42 @@ Task<Result<void>> StoreFitness::race() {
   [[maybe_unused]] const Result<void> removed = co_await store_->remove(name);
   if (winners > 1) had_two_winners_ = true;
   if (winners + losers < 2) co_return failure;
+  ++decided_;
   is_checked_ = true;
   co_return ok();
 }
 
+bool StoreFitness::is_examined() const {
+  return is_directory() ? is_checked_ : decided_ >= kFitnessRaces || had_two_winners_;
+}
+
 Task<Result<void>> StoreFitness::examine() {
+  if (is_examined()) co_return ok();
+  const Turns::Turn turn = co_await examining_.take();
   CO_TRY(co_await open());
   if (is_directory()) co_return co_await read_mount();
-  unsigned failures = 0;
-  for (unsigned decided = 0; decided < kFitnessRaces && !had_two_winners_;) {
+  for (unsigned failures = 0; !is_examined();) {
     std::vector<Task<Result<void>>> races;
     races.reserve(kRacesAtOnce);
     while (races.size() < kRacesAtOnce) races.push_back(race());
     for (Task<Result<void>>& one : races) {
       const Result<void> raced = co_await std::move(one);
-      if (!raced && ++failures > decided + kRacesAtOnce) co_return raced;
-      if (raced) ++decided;
+      if (!raced && ++failures > decided_ + kRacesAtOnce) co_return raced;
     }
   }
   co_return ok();
 }
 
 Task<Result<void>> StoreFitness::require() {
-  if (problems().empty()) CO_TRY(co_await examine());
+  CO_TRY(verdict());
+  CO_TRY(co_await examine());
+  co_return verdict();
+}
+
+Result<void> StoreFitness::verdict() const {
   const std::vector<std::string> found = problems();
-  if (found.empty()) co_return ok();
-  co_return fail(ErrorCode::kRefused, fmt::format("{}", fmt::join(found, "; ")));
+  if (found.empty()) return ok();
+  return fail(ErrorCode::kRefused, fmt::format("{}", fmt::join(found, "; ")));
 }
 
 std::vector<std::string> StoreFitness::problems() const {
@@ -117,21 +127,19 @@ void StoreFitness::watch() {
   if (!std::exchange(watches_, true)) tasks_.add(watch_on());
 }
 
-// One race at a time, so that they delay no start and no commit.
+// The examination begins at once, so that a standby has its result before a failover needs it.
 Task<void> StoreFitness::watch_on() {
   const Result<void> opened = co_await open();
   watches_ = opened.has_value();
   if (!opened) co_return;
   const std::chrono::nanoseconds lease = store_->traits().lease;
-  std::chrono::nanoseconds due = seams_.clock.now() + 2 * lease;
-  unsigned races = 0;
+  std::chrono::nanoseconds due = seams_.clock.now() + kRaceInterval;
   for (std::vector<std::string> told;; co_await seams_.clock.after(lease)) {
     // The journal tells of errors.
-    if (is_directory() && !is_checked_) {
-      [[maybe_unused]] const Result<void> read = co_await read_mount();
-    } else if (!is_directory() && seams_.clock.now() >= due && !had_two_winners_) {
+    [[maybe_unused]] const Result<void> examined = co_await examine();
+    if (!is_directory() && seams_.clock.now() >= due && !had_two_winners_) {
       [[maybe_unused]] const Result<void> raced = co_await race();
-      due = seams_.clock.now() + (++races < kFitnessRaces ? 2 * lease : kRaceInterval);
+      due = seams_.clock.now() + kRaceInterval;
     }
     const std::vector<std::string> before = std::exchange(told, problems());
     for (const std::string& problem : told)

@@ -14,6 +14,7 @@
 #include "base/disk.h"
 #include "base/task.h"
 #include "base/tasks.h"
+#include "base/turns.h"
 #include "store/store.h"
 
 namespace varve {
@@ -24,22 +25,25 @@ class StoreFitness {
   ~StoreFitness() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(StoreFitness);
 
-  // Afterwards problems() has what could be found.
+  // Afterwards problems() has what could be found. Races that have ended earlier count, so a later
+  // call returns at once.
   Task<Result<void>> examine();
-  // For a new journal, archive, arbiter or backup. kRefused: the store has a problem.
+  // Call before a write that relies on the store. kRefused: the store has a problem.
   Task<Result<void>> require();
-  // For one that is in use: races now and then, and logs each new problem.
+  // For a store that is in use: examines it, races now and then, and logs each new problem.
   void watch();
-  bool is_watched() const { return watches_; }
   // A race has ended, or the mount is known. Before that, empty problems() say nothing.
   bool is_checked() const { return is_checked_; }
   // One line each, with the address. A race with two winners stays for good.
   std::vector<std::string> problems() const;
+  // As require(), but only by what is known so far.
+  Result<void> verdict() const;
 
  private:
   Task<Result<void>> open();
   // One kernel or file server decides each name there, so no race is needed.
   bool is_directory() const { return address_.scheme == "file"; }
+  bool is_examined() const;
   Task<Result<void>> read_mount();
   Task<Result<void>> race();
   Task<void> watch_on();
@@ -48,6 +52,8 @@ class StoreFitness {
   const StoreAddress address_;
   kj::Own<AsyncStore> store_;  // null until it is open
   MountEntry mount_;           // of a directory
+  unsigned decided_ = 0;       // races
+  Turns examining_;
   bool had_two_winners_ = false;
   bool is_checked_ = false;
   bool watches_ = false;

@@ -95,12 +95,9 @@ Task<Result<void>> Arbiter::open() {
 // permission to decide it.
 Task<Result<void>> Arbiter::check() {
   CO_TRY(co_await open());
+  fitness_.watch();
+  CO_TRY(co_await fitness_.require());
   if (is_checked_) co_return ok();
-  if (!fitness_.is_watched()) {
-    CO_ASSIGN_OR_RETURN(const bool is_in_use, co_await has_ballots(*store_, journal_.namespace_id));
-    if (!is_in_use) CO_TRY(co_await fitness_.require());
-    fitness_.watch();
-  }
   CO_TRY(co_await check_ballot_box(*store_, journal_.namespace_id, seams_.random));
   is_checked_ = true;
   co_return ok();
@@ -124,8 +121,18 @@ Task<void> Arbiter::watch() {
 
 Task<Result<BallotFinding>> Arbiter::look_at(Ballot ballot) {
   kj::Promise<void> late = note_when_late(ballot);
-  CO_TRY(co_await check());
+  const Result<void> checked = co_await check();
+  if (!checked) co_return co_await earlier_verdict(ballot, checked.error());
   co_return co_await read_ballot(*store_, ballot);
+}
+
+// An unsafe store could let both nodes win, so it decides no more ballots (S27). A verdict that it
+// has already still counts. Otherwise a pair that has lost a node could not even be moved.
+Task<Result<BallotFinding>> Arbiter::earlier_verdict(Ballot ballot, Error refusal) {
+  if (fitness_.verdict()) co_return fail(std::move(refusal));
+  CO_ASSIGN_OR_RETURN(const BallotFinding found, co_await read_ballot(*store_, ballot));
+  if (found.state != ArbiterState::kDecided) co_return fail(std::move(refusal));
+  co_return found;
 }
 
 kj::Promise<void> Arbiter::note_when_late(const Ballot& ballot) {
@@ -213,6 +220,8 @@ Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
 Task<Result<BallotFinding>> Arbiter::decide(Ballot ballot, Uuid disk) {
   kj::Promise<void> late = note_when_late(ballot);
   CO_TRY(co_await open());
+  const Result<void> safe = co_await fitness_.require();
+  if (!safe) CO_TRY(co_await earlier_verdict(ballot, safe.error()));
   co_return co_await decide_ballot(*store_, ballot, disk);
 }
 

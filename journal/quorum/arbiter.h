@@ -82,6 +82,7 @@ class Arbiter {
   Task<Result<void>> check();
   Task<void> watch();
   Task<Result<BallotFinding>> look_at(Ballot ballot);
+  Task<Result<BallotFinding>> earlier_verdict(Ballot ballot, Error refusal);
   Task<void> sweep(Epoch epoch);
   Task<void> ask(Ballot ballot, Uuid disk);
   Task<Result<BallotFinding>> decide(Ballot ballot, Uuid disk);

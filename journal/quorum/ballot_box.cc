@@ -69,14 +69,6 @@ Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random
                              store.address()));
 }
 
-Task<Result<bool>> has_ballots(AsyncStore& store, Uuid namespace_id) {
-  const std::string prefix = to_hex(namespace_id) + ".";
-  CO_ASSIGN_OR_RETURN(const StoreNames names, co_await store.list(kBallotFolder, prefix));
-  co_return std::ranges::any_of(names, [&prefix](const std::string& name) {
-    return name.starts_with(prefix) && !name.ends_with(kCheckPart);
-  });
-}
-
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot) {
   CHECK(!ballot.id.is_nil());
   for (const Member& voter : ballot.voters)

@@ -38,9 +38,6 @@ struct BallotFinding {
 // could give two verdicts for one ballot.
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random);
 
-// True if the store has a token or a verdict of any ballot of that namespace.
-Task<Result<bool>> has_ballots(AsyncStore& store, Uuid namespace_id);
-
 // Creates both tokens. After an error the ballot's id must never be used. `store` must send each
 // request only once.
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot);

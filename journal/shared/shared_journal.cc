@@ -154,6 +154,11 @@ Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim
     CO_ASSIGN_OR_RETURN(const SharedView now, co_await view_shared(*shared_));
     CO_TRY(check_home(*shared_, now.configuration.bytes));
   }
+  // A command may lead on an unsafe mount, because a fence must work there too.
+  if (!claim.is_command) {
+    const Result<void> safe = require_safe_mount(co_await shared_->mount());
+    if (!safe) co_return fail(safe.error().within("writing to the journal in " + shared_->path()));
+  }
   const Uuid writer_id = seams_.random.uuid();
   SharedTakeover takeover(*shared_, options_, writer_id);
   if (claim.force) claim.silent.reset();

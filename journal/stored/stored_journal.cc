@@ -38,6 +38,8 @@ std::optional<BackgroundWork> StoredJournal::background() const {
 Task<Result<kj::Own<JournalWriter>>> StoredJournal::take_over(WriterClaim claim) {
   CHECK(writer_ == nullptr);
   CO_TRY(check_stored_home(*log_));
+  // A command may lead in an unsafe store, because a move and a fence need a term (S27).
+  if (!claim.is_command) CO_TRY(co_await log_->require_safe_stores());
   // A candidate audits the log before it claims an epoch (S24).
   CO_TRY(co_await audit_.audit_log());
   const Uuid id = log_->seams().random.uuid();

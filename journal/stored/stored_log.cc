@@ -113,6 +113,11 @@ Task<Result<kj::Own<StoredLog>>> StoredLog::open_to_write(Seams seams, StoredPla
   co_return kj::mv(log);
 }
 
+Task<Result<void>> StoredLog::require_safe_stores() {
+  const auto request = [this] { return watched_.require_safe(seams().clock, version_.lease / 4); };
+  return objects_.until_tested(request);
+}
+
 Task<Result<void>> StoredLog::find_end() {
   CO_TRY(co_await list_segments());
   co_return co_await catch_up();

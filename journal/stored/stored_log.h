@@ -91,6 +91,10 @@ class StoredLog {
   // its stores for that (S27).
   std::vector<std::string> store_problems() const { return watched_.problems(); }
   bool is_store_checked() const { return watched_.are_checked(); }
+  // kRefused: the log has such a problem, and must take no more transactions. The first function
+  // waits for the first test of the stores.
+  Task<Result<void>> require_safe_stores();
+  Result<void> check_known_problems() const { return watched_.verdict(); }
   // Set when the store has lost data of this log. The error is final: only a reopened log can
   // succeed again.
   const std::optional<Error>& lost() const { return lost_; }

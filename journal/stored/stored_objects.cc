@@ -191,7 +191,11 @@ Task<Result<void>> StoredObjects::probe() {
 Task<Result<void>> StoredObjects::require_fit(StoreAddress address) {
   StoreFitness fitness(seams_, std::move(address));
   const auto request = [&fitness] { return fitness.require(); };
-  co_return co_await until_answered<void>(*store_, request);
+  co_return co_await until_tested(request);
+}
+
+Task<Result<void>> StoredObjects::until_tested(std::function<kj::Promise<Result<void>>()> test) {
+  return until_answered<void>(*store_, std::move(test));
 }
 
 // --- Objects in parts ---

@@ -73,6 +73,8 @@ class StoredObjects {
   // Races creates before the store is put to a new use, and fails with kRefused if the store is
   // unsafe (S27). `address` is this store's address.
   Task<Result<void>> require_fit(StoreAddress address);
+  // Repeats a test of the store while the store does not answer.
+  Task<Result<void>> until_tested(std::function<kj::Promise<Result<void>>()> test);
 
   // --- Objects in parts ---
   // Creates the parts of the object of `txid` in `folder`, and reads back the parts of segments and

@@ -37,8 +37,12 @@ Task<Result<void>> open_archive_of(StoredObjects& objects, StoredPlace place,
                       version.archive.empty() ? "no archive" : "the archive " + version.archive,
                       named));
   }
-  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, archive));
-  objects.use_archive(kj::mv(store), version.store_id);
+  Result<kj::Own<AsyncStore>> store = co_await open_store(seams, archive);
+  if (!store && !place.archive)
+    co_return fail(store.error().within(
+        "the journal's address has no archive=, so its recorded archive counts"));
+  if (!store) co_return fail(store.error());
+  objects.use_archive(kj::mv(*store), version.store_id);
   co_return ok();
 }
 
@@ -117,6 +121,26 @@ Result<void> WatchedStores::watch(Seams seams, const StoredPlace& place,
     ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(version.archive));
     stores_.emplace_back(seams, archive).watch();
   }
+  return ok();
+}
+
+// Commits go on while the archive is away. So only an answer of the archive can refuse them, and
+// the writer asks verdict() before each append.
+Task<Result<void>> WatchedStores::require_safe(Clock& clock,
+                                               std::chrono::nanoseconds archive_patience) {
+  for (StoreFitness& store : stores_) {
+    if (&store == &stores_.front()) {
+      CO_TRY(co_await store.require());
+    } else {
+      kj::Promise<Result<void>> examining = store.examine();
+      co_await examining.ignoreResult().exclusiveJoin(clock.after(archive_patience));
+    }
+  }
+  co_return verdict();
+}
+
+Result<void> WatchedStores::verdict() const {
+  for (const StoreFitness& store : stores_) TRY(store.verdict());
   return ok();
 }
 

@@ -101,6 +101,7 @@ Task<Result<void>> StoredIntake::commit(std::vector<FramePtr> frames, std::uint6
                    fmt::format("{} takes at most {} bytes, and txid {} does not fit: keep less "
                                "log, or name a new location with archive=",
                                log_->address(), budget, first.first_txid));
+  CO_TRY(co_await log_->require_safe_stores());
   const Result<void> created = co_await log_->commit(std::move(frames));
   if (!created && created.error().code() == ErrorCode::kExists) co_return fail(overtaken);
   CO_TRY(created);

@@ -294,6 +294,25 @@ TEST_F(WorkWithArchive, stores_that_become_unfit_are_shown_until_they_are_mended
   expect_state("backup", "ok", "rm1");
 }
 
+TEST_F(WorkWithArchive, a_backup_that_has_become_unfit_gets_no_more_log) {
+  start(1, kWatchedVault);
+  write(5, seconds(30));
+  const auto log_objects = [this] {
+    return std::ranges::count_if(store(kWatchedVault).objects, [](const auto& object) {
+      return object.first.starts_with("tail/");
+    });
+  };
+  const auto before = log_objects();
+  store(kWatchedVault).faults.announced = {"objects expire"};
+  write(1, seconds(30));
+  expect_state("backup", "failing", "store://vault/rm is not safe: objects expire");
+  EXPECT_EQ(log_objects(), before);
+  store(kWatchedVault).faults.announced.clear();
+  world().run_for(seconds(60));
+  expect_state("backup", "ok", "rm1");
+  EXPECT_GT(log_objects(), before);
+}
+
 TEST_F(WorkWithArchive, the_check_of_the_stores_is_ready_until_each_has_had_a_race) {
   start(1, kWatchedVault);
   store(kWatchedArchive).before = [](const SimStoreCall& call) -> Result<void> {

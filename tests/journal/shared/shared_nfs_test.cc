@@ -196,13 +196,18 @@ TEST_F(MountOptions, a_soft_mount_gets_only_a_warning) {
   EXPECT_TRUE(world_.log_contains("mount with hard"));
 }
 
-TEST_F(MountOptions, an_existing_journal_opens_on_an_unfit_mount_and_is_reported) {
+TEST_F(MountOptions, an_existing_journal_on_an_unfit_mount_is_read_and_reported_but_not_written) {
   write_two_segments(0);
   EXPECT_EQ(at(0).journal->store_problems(), std::nullopt);
   kill(0);
   world_.disk().set_mount(default_nfs_mount());
-  ASSERT_NO_FATAL_FAILURE(lead(1));
-  append(1, {"c"});
+  ASSERT_NO_FATAL_FAILURE(open(1));
+  const auto writer = world_.wait(at(1).journal->become_writer({}));
+  ASSERT_FALSE(writer);
+  EXPECT_EQ(writer.error().code(), ErrorCode::kRefused);
+  EXPECT_THAT(writer.error().text(), HasSubstr("actimeo=0"));
+  EXPECT_THAT(read_all(1), testing::IsSupersetOf({"a", "b"}));
+  EXPECT_TRUE(world_.wait(at(1).journal->become_writer({.is_command = true})));
   EXPECT_THAT(at(1).journal->store_problems(),
               testing::Optional(ElementsAre(HasSubstr("actimeo=0"), HasSubstr("lookupcache"))));
   EXPECT_TRUE(world_.log_contains("actimeo=0"));

@@ -52,18 +52,33 @@ TEST_F(WeakStore, that_announces_a_loss_becomes_no_archive) {
   EXPECT_THAT(store_.objects, IsEmpty());
 }
 
-TEST_F(WeakStore, still_opens_its_journal_and_is_reported_once) {
+TEST_F(WeakStore, gives_its_journal_no_new_term_but_can_be_read_and_left) {
   Process& first = lead();
   commit(first, {"a"});
   first.writer = nullptr;
   first.journal = nullptr;
   store_.faults.two_pools = true;
-  Process& second = lead();
-  commit(second, {"b"});
+  Process& second = open();
+  EXPECT_EQ(code_of(wait(stand(second))), ErrorCode::kRefused);
   world_.run_for(8 * kStoreLease);
   EXPECT_THAT(*second.journal->store_problems(), ElementsAre(HasSubstr("only one pool")));
   EXPECT_EQ(warnings_of("only one pool"), 1);
-  EXPECT_THAT(history(), ElementsAre("a", "b"));
+  EXPECT_THAT(history(), ElementsAre("a"));
+  EXPECT_TRUE(wait(second.journal->become_writer({.is_command = true})));
+}
+
+TEST_F(WeakStore, that_announces_a_loss_under_a_writer_takes_no_transaction_until_it_is_mended) {
+  use_archive();
+  Process& writer = lead();
+  for (SimStore* store : {&store_, &archive_}) {
+    store->faults.announced = {"objects expire"};
+    EXPECT_EQ(code_of(wait(append(writer, "refused"))), ErrorCode::kRefused);
+    writer.writer = nullptr;
+    EXPECT_EQ(code_of(wait(stand(writer))), ErrorCode::kRefused);
+    store->faults.announced.clear();
+    commit(lead(writer), {"a"});
+  }
+  EXPECT_THAT(history(), ElementsAre("a", "a"));
 }
 
 TEST_F(WeakStore, is_reported_when_it_becomes_unfit_under_a_running_journal) {
@@ -84,7 +99,7 @@ TEST_F(WeakStore, is_reported_when_it_becomes_unfit_under_a_running_journal) {
   EXPECT_THAT(*writer.journal->store_problems(), ElementsAre(HasSubstr("only one pool")));
 }
 
-TEST_F(WeakStore, becomes_no_new_arbiter_but_stays_an_old_one) {
+TEST_F(WeakStore, decides_no_ballot_but_its_earlier_verdict_counts) {
   store_.faults.two_pools = true;
   const JournalIdentity journal{.name = "rm", .namespace_id = world_.random().uuid()};
   Arbiter fresh(world_.seams(), journal, place_.store);
@@ -96,14 +111,24 @@ TEST_F(WeakStore, becomes_no_new_arbiter_but_stays_an_old_one) {
   const Ballot ballot{
       journal.namespace_id, Uuid{1, 1}, {Member{Uuid{2, 0}, "a:1"}, Member{Uuid{3, 0}, "b:1"}}};
   must(wait(create_ballot(*client(), ballot)));
-  Arbiter old(world_.seams(), journal, place_.store);
-  old.follow(Configuration());
-  world_.run_for(4 * kStoreLease);
-  EXPECT_EQ(old.view().state, wire::ArbiterState::kIdle);
-  EXPECT_THAT(old.store_problems(), ElementsAre(HasSubstr("only one pool")));
+  Configuration pair;
+  pair.members = {ballot.voters[0], ballot.voters[1]};
+  pair.ballot = ballot.id;
+  const Uuid first = ballot.voters[0].disk;
+  const auto winner = [&] {
+    Arbiter old(world_.seams(), journal, place_.store);
+    old.follow(pair);
+    old.ask_for(pair, first);
+    rest();
+    EXPECT_THAT(old.store_problems(), ElementsAre(HasSubstr("only one pool")));
+    return old.verdict().winner;
+  };
+  EXPECT_EQ(winner(), Uuid());
+  must(wait(decide_ballot(*client(), ballot, first)));
+  EXPECT_EQ(winner(), first);
 }
 
-TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_archive_but_stays_an_old_one) {
+TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_archive_and_stops_the_journal_of_an_old_one) {
   place_.archive = directory_on(default_nfs_mount());
   EXPECT_THAT(why_refused(), ::testing::ContainsRegex("actimeo=0.*lookupcache=none"));
   EXPECT_THAT(store_.objects, IsEmpty());
@@ -114,10 +139,11 @@ TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_archive_but_stays_an_old_one)
   EXPECT_THAT(fit->store_problems(), IsEmpty());
 
   world_.disk().set_mount(default_nfs_mount());
-  const kj::Own<StoredLog> unfit = must(open_log(world_.seams()));
+  kj::Own<StoredLog> unfit = must(open_log(world_.seams()));
   rest();
   EXPECT_THAT(unfit->store_problems(),
               ElementsAre(HasSubstr("actimeo=0"), HasSubstr("lookupcache=none")));
+  EXPECT_EQ(code_of(wait(unfit->require_safe_stores())), ErrorCode::kRefused);
 }
 
 TEST_F(WeakStore, on_an_unfit_mount_becomes_no_new_arbiter) {
