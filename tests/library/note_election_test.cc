@@ -383,7 +383,8 @@ TEST_F(NotesInStore, S17_an_old_or_torn_note_is_no_sign_of_life) {
   all_.rest(kNoteLease / 2);
   notes.push_back(all_.store().objects.at(name));
   all_.kill(0);
-  for (std::size_t round = 0; round < 12; ++round) {
+  all_.rest(3 * kNoteLease / 8);  // the standby has now read the newest note
+  for (std::size_t round = 0; round < 9; ++round) {
     all_.store().objects[name] = notes[round % notes.size()];
     all_.rest(kNoteLease / 8);
   }
