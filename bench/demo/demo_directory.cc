@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <boost/filesystem.hpp>
-#include <cctype>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -13,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/shell_word.h"
 #include "tools/console/programs.h"
 #include "tools/console/subprocess.h"
 
@@ -22,19 +22,6 @@ namespace {
 // Helps to print commands that a reader can copy into a shell.
 
 namespace fs = boost::filesystem;
-
-bool is_plain(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-         std::string_view("/._-+:,=@%").find(c) != std::string_view::npos;
-}
-
-// Quotes the text, if needed, as one word for a shell.
-std::string shell_word(const std::string& text) {
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
 
 // The shorter one of a file's absolute path and its path from the current directory, as one word.
 std::string short_path(const std::string& path) {

@@ -9,20 +9,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "base/text/utf8.h"
 
 namespace varve {
 namespace {
-
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_' || c == ':';
-  };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
 
 // ssh takes a command as one argument, and Linux limits an argument to 128 KiB. A name loses its
 // old permissions and gets its new ones in the same piece. The first piece has hosts and domains.

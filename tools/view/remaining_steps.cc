@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
@@ -31,17 +31,6 @@ struct NewAddress {
   std::string text;
   std::optional<std::string> directory;  // of a file:// journal
 };
-
-std::string as_shell_word(const std::string& word) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view("/:,._-=+@%").find(c) != std::string_view::npos;
-  };
-  if (std::ranges::all_of(word, is_plain)) return word;
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 std::string step_for_hosts(const NewAddress& journal, const std::string& more) {
   return fmt::format("On {}: stop the program, set journal = {} in its file, {}, and start it.",
@@ -79,12 +68,12 @@ std::string step_for_owner(const std::string& journal, const std::string& images
       ::access(url->path.c_str(), F_OK) != 0)
     return "";
   std::string mkdir;
-  std::string paths = belongs_to_root(url->path) ? " " + as_shell_word(url->path) : "";
+  std::string paths = belongs_to_root(url->path) ? " " + shell_word(url->path) : "";
   const std::string folder = images.empty() ? images_beside(url->path) : images;
   if (kind_of(*url).traits().own_directory && belongs_to_root(folder)) {
-    paths += " " + as_shell_word(folder);
+    paths += " " + shell_word(folder);
     // A journal without an image lacks that folder.
-    if (::access(folder.c_str(), F_OK) != 0) mkdir = "mkdir -p " + as_shell_word(folder) + " && ";
+    if (::access(folder.c_str(), F_OK) != 0) mkdir = "mkdir -p " + shell_word(folder) + " && ";
   }
   if (paths.empty()) return "";
   return fmt::format("If your program runs as another user than root: `{}chown -R USER{}`.", mkdir,
@@ -133,7 +122,7 @@ void print_steps_after_move(WorkWatcher& out, const std::string& from, const std
                       "keep its image directory (for a Service that is .images in its dir)"),
        step_for_profiles(address),
        "Restart `varve backup --follow`, if you use it, with the new address and the same target.",
-       step_for_removal(as_shell_word(from))});
+       step_for_removal(shell_word(from))});
 }
 
 }  // namespace varve
