@@ -86,7 +86,9 @@ StoredVersion new_stored_version(Random& random) {
 
 Task<Result<StoredVersion>> read_stored_version(StoredObjects& objects, StoredPlace place) {
   CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects.get(kVersionObject));
-  if (!bytes) co_return fail(ErrorCode::kNotFound, objects.store().address() + " holds no journal");
+  if (!bytes)
+    co_return fail(Error(ErrorCode::kNotFound, objects.store().address() + " holds no journal",
+                         ErrorCause::kNoJournal));
   if (as_text(*bytes).starts_with(kRemovalMark))
     co_return fail(ErrorCode::kRefused,
                    objects.store().address() + " is closed and removed: use another address");

@@ -166,7 +166,8 @@ std::vector<OptionRow> make_option_table() {
        "Directory of the replica's images. Not set: .images in a file's dir, or else images beside "
        "a file:// journal.", {.key = "replica.images"}},
       {{FIELD(engine.create_if_missing)}, kTrueOrFalse,
-       "With false, only `varve journal format` makes the journal."},
+       "The start makes a missing journal without nodes, also if a volume is not mounted. With "
+       "false, only `varve journal format` does."},
       {{FIELD(replica.format_if_empty)}, kTrueOrFalse,
        "The start formats a quorum whose nodes all answer and are empty, if this replica has never "
        "used a journal. With TLS the host must be in tls.admins."},

@@ -60,6 +60,7 @@ varve_test(hosts
     full_disk_test.cc
     replica_health_test.cc
     connection_rules_test.cc
+    one_journal_test.cc
     out_of_memory_test.cc
     copied_images_test.cc
     host_images_test.cc
