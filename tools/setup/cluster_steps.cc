@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <map>
 #include <utility>
@@ -58,7 +57,7 @@ class StepList {
   void say(const std::string& text) { run("# " + escaped(text)); }
 
   std::string path(const std::filesystem::path& below) const {
-    return shell_word((order_.directory / below).lexically_normal());
+    return shell_word((order_.directory / below).lexically_normal().string());
   }
   std::string program() const {
     return shell_word(order_.program.empty() ? "journalnode" : order_.program);
@@ -77,7 +76,7 @@ class StepList {
     std::error_code unknown;
     const auto home = std::filesystem::absolute(order_.directory, unknown);
     say("Give `varve` the address and the operator's certificate:");
-    run("export VARVE_PROFILE=" + shell_word((home / "profile.toml").lexically_normal()));
+    run("export VARVE_PROFILE=" + shell_word((home / "profile.toml").lexically_normal().string()));
   }
 
   void start_hosts() {
