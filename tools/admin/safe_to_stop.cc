@@ -65,9 +65,12 @@ class PlannedStop {
 
   // The last objection may go when a standby has tried again.
   bool awaits_tries() const { return awaits_tries_; }
+  bool has_probed_all() const { return untried_.empty(); }
   StopVerdict verdict(std::optional<std::string> objection, const ReplicaFindings& findings) const {
     const FoundReplica* leader = findings.leader();
     std::vector<std::string> untried = objection ? std::vector<std::string>() : untried_;
+    if (!untried.empty())
+      objection = fmt::format("not probed: {}", fmt::join(untried, "; not probed: "));
     return {std::move(objection),
             std::move(untried),
             replicas_,
@@ -208,12 +211,7 @@ void print_stop_json(TextSink& out, const StopVerdict& stop) {
 }
 
 void print_stop(TextSink& out, const StopVerdict& stop, const std::string& what) {
-  const char* verdict = stop.untried.empty()
-                            ? "the journal continues without "
-                            : "not all could be probed, and nothing else speaks against stopping ";
-  out.write(escaped(verdict + what) + "\n");
-  for (const std::string& untried : stop.untried)
-    out.write(escaped("not probed: " + untried) + "\n");
+  out.write(escaped("the journal continues without " + what) + "\n");
   if (stop.nodes.empty() && stop.has_nodes)
     out.write("no journal node has such a name; if one stops too, name it as well\n");
   if (stop.replicas.empty() && !stop.leader.empty())
@@ -245,7 +243,8 @@ Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::s
     if (!findings.lagging.empty()) patience = std::max(patience, kTestRecordPatience);
     if (stop.awaits_tries()) patience = std::max(patience, kStandbyProofPatience);
     const std::chrono::nanoseconds rest = began + patience - clock.now();
-    if (!objection || rest.count() <= 0) co_return stop.verdict(std::move(objection), findings);
+    const bool is_safe = !objection && stop.has_probed_all();
+    if (is_safe || rest.count() <= 0) co_return stop.verdict(std::move(objection), findings);
     kj::Promise<void> next = asks_replicas ? clock.after(kClientWayPause) : survey.when_news();
     co_await next.exclusiveJoin(clock.after(rest));
   }

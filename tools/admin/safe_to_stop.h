@@ -16,7 +16,7 @@ namespace varve {
 
 struct StopVerdict {
   std::optional<std::string> objection;  // why the journal would stop, or nobody knows
-  // Without an objection: what could not be tried from here. The stop is safe only without these.
+  // What could not be tried from here, if that is the only objection.
   std::vector<std::string> untried;
   std::set<std::string> replicas;  // that would stop
   std::set<std::string> nodes;     // their addresses

@@ -345,8 +345,7 @@ TEST_F(HealthTest, R93_a_journal_whose_replicas_have_all_died_is_not_said_to_go_
       run([&](Viewer& console) { return ha_safe_to_stop(console, url_, {"rm2"}, seconds(10)); });
   EXPECT_EQ(said.exit_status, kExitFailed) << said.out;
   EXPECT_THAT(said.problems, HasSubstr("nobody leads"));
-  EXPECT_THAT(safe_to_stop({"n1"}).out,
-              AllOf(HasSubstr("all replicas have left"), Not(HasSubstr("the journal continues"))));
+  expect_unsafe({"n1"}, "not probed: a write: all replicas have left");
   machine(1).resume();
   machine(2).resume();
 }
@@ -375,10 +374,7 @@ TEST_F(HealthTest, R93_a_machine_that_reaches_no_replica_calls_no_stop_safe) {
   start_on_nodes(2);
   network().cut("rm4", "rm1");
   network().cut("rm4", "rm2");
-  const Printed said = safe_to_stop({"rm1"});
-  EXPECT_EQ(said.exit_status, kExitFine) << said.problems;
-  EXPECT_THAT(said.out, AllOf(HasSubstr("not probed: the way of a client to rm2"),
-                              Not(HasSubstr("continues"))));
+  expect_unsafe({"rm1"}, "not probed: the way of a client to rm2");
 }
 
 TEST_F(HealthTest, R93_an_address_that_leads_to_another_replica_is_no_way) {
@@ -470,9 +466,7 @@ TEST_F(HealthTest, R93_the_test_record_changes_no_pause) {
 TEST_F(HealthTest, R93_an_operator_who_may_only_read_hears_that_no_write_was_tried) {
   only_reads_ = "rm4";
   start_on_nodes(2);
-  const Printed said = safe_to_stop({"n2"});
-  EXPECT_EQ(said.exit_status, kExitFine) << said.problems;
-  EXPECT_THAT(said.out, AllOf(HasSubstr("not probed: a write"), Not(HasSubstr("continues"))));
+  expect_unsafe({"n2"}, "not probed: a write");
   EXPECT_THAT(doctor(), HasSubstr("unknown write rm: not probed"));
   EXPECT_FALSE(world().log_contains("a peer was refused"));
 }
