@@ -40,7 +40,6 @@ Task<void> ImageProbe::run() {
 Task<Result<void>> ImageProbe::before_stop() {
   if (images_.has_holders() || journal_.start().txid == TxId()) co_return ok();
   tasks_.clear();
-  if (loss_.empty()) co_await probe(0);
   if (loss_.empty()) co_return ok();
   const Result<void> replaced = co_await replace();
   co_return replaced ? ok() : fail(replaced.error().within(loss_));

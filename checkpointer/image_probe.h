@@ -25,8 +25,8 @@ class ImageProbe {
 
   // Empty: no loss is known.
   const std::string& loss() const { return loss_; }
-  // Looks a last time if no other host has the state, and replaces a lost image. An error means
-  // that the next start would fail.
+  // Replaces an image that a probe has found corrupt, if no other host has the state. The check of
+  // a stop does not read each byte, and so could miss that. An error: the next start would fail.
   Task<Result<void>> before_stop();
 
  private:

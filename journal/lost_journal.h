@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/task.h"
 #include "varve/error.h"
+#include "varve/types.h"
 
 namespace varve {
 
@@ -25,6 +26,16 @@ using LossSearch = std::function<Task<Result<std::string>>()>;
 // A search races with renames, trims and purges. So a loss counts only when three searches in a row
 // report the same finding. Errors: journal_lost(), and those of `search`.
 Task<Result<void>> confirm_loss(Clock& clock, std::chrono::nanoseconds pause, LossSearch search);
+
+// True if this error of a start blames the journal's data, and not the way to that data.
+bool blames_the_journal(const Error& error);
+// confirm_loss() for a check of the start, whose errors are the findings.
+Task<Result<void>> confirm_failed_start(Clock& clock, std::function<Task<Result<void>>()> check);
+// The same for a check that has a result.
+Task<Result<TxId>> confirm_start(Clock& clock, std::function<Task<Result<TxId>>()> check);
+// kDamaged if a log that ends at `end` lacks the committed frame at `needed`. A digest of zero
+// stands for any frame.
+Result<void> check_reaches(std::string_view place, LogPosition end, LogPosition needed);
 
 // Runs `audit` at once and after each `pause`, until an audit reports a loss. Other errors are
 // ignored, because they do not prove a loss.

@@ -277,11 +277,6 @@ kj::Promise<Result<LogPosition>> Leader::newest_end() {
 Task<void> Leader::prepare_stop() {
   const Result<void> startable = co_await checkpoints_.before_stop();
   if (!startable) end(journal_lost(startable.error().text()));
-  if (!start_.rescue) co_return;
-  // Nobody may have noticed a loss yet, and the state ends with this process (R124). After the
-  // term a successor may have purged segments, so only a leader misses them.
-  co_await start_.rescue->audit_files(!failure_);
-  if (const std::optional<Error> loss = start_.rescue->loss()) end(*loss);
 }
 
 Task<Result<void>> Leader::close() {
@@ -290,9 +285,8 @@ Task<Result<void>> Leader::close() {
   co_await checkpoints_.stop();
   Result<void> sealed = co_await seal();
   if (start_.rescue) {
-    co_await start_.rescue->audit_nodes();
-    co_await start_.rescue->save();
-    if (sealed && start_.rescue->loss()) sealed = fail(*start_.rescue->loss());
+    const Result<void> starts = co_await start_.rescue->check_before_stop(true);
+    if (sealed) sealed = starts;
   }
   if (state_.has_running_checks()) co_await state_.end_checks();
   state_.close();

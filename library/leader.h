@@ -77,8 +77,8 @@ class Leader final : public EngineCore,
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
   AppendFacts append_facts() const { return commits_.append_facts(); }
   std::uint64_t image_bytes() const { return images_->newest().bytes; }
-  // Call it before the process stops. If the only image is lost, it makes a new one, or else saves
-  // the state as for a lost journal (R114). close() does that by itself.
+  // Call it before the process stops. If the only image is corrupt, it makes a new one, or else
+  // saves the state as for a lost journal (R114). close() does that by itself.
   Task<void> prepare_stop();
   Task<Result<void>> close() override;
   // As close(), but an image that is being written is given up: nobody waits for it.

@@ -456,7 +456,7 @@ bool ReplicaCore::is_caused_by_others(ErrorCode code) const {
   return code == ErrorCode::kFenced || (is_silence && config_.is_far_away());
 }
 
-Task<Result<void>> ReplicaCore::close() {
+Task<Result<void>> ReplicaCore::close(std::function<kj::Promise<void>()> leave) {
   const Error why(ErrorCode::kClosed, "the replica is closed");
   closed_ = true;
   closing_.raise();
@@ -476,6 +476,9 @@ Task<Result<void>> ReplicaCore::close() {
   auto sealed = co_await standby_.close();
   if (closed) closed = kj::mv(sealed);
   views_.publish();  // the last one
+  if (leave) co_await leave();
+  auto starts = co_await rescue_->check_before_stop(!why_state_is_wrong());
+  if (closed) closed = kj::mv(starts);
   if (state_.has_running_checks()) co_await state_.end_checks();
   state_.close();
   co_return closed;

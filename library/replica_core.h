@@ -151,7 +151,9 @@ class ReplicaCore final : public LeaderOwner {
   Status status() const;
   kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by);
   kj::Promise<void> inspect(std::function<void()> read);
-  Task<Result<void>> close();
+  // `leave` tells the other replicas that this one has gone. It is called before the check of the
+  // next start (protocol R140), so that a failover does not wait for that check.
+  Task<Result<void>> close(std::function<kj::Promise<void>()> leave = nullptr);
   // See Leader's.
   kj::Promise<Result<std::string>> checkpoint_on_order();
 

@@ -321,8 +321,8 @@ Task<Result<void>> ServingReplica::close() {
   if (submitter_.get() != nullptr) co_await submitter_->close();
   tasks_.clear();
   close_requests();
-  Result<void> closed = co_await core_.close();
-  co_await election_.leave();
+  const auto leave = [this] { return election_.leave(); };
+  Result<void> closed = co_await core_.close(leave);
   co_await calls_.runner().drain();  // a call may wait for this loop
   if (service_.get() != nullptr) co_await service_->stop();
   co_return closed;

@@ -188,14 +188,8 @@ OpenedJournal Standby::hand_over() {
 
 Task<Result<void>> Standby::close() {
   Result<void> closed = ok();
-  if (opened_.journal.get() != nullptr) {
-    // Nobody may have noticed a loss yet, and the state ends with this process (R124).
-    co_await rescue_.audit_files(false);
-    closed = co_await opened_.journal->close();
-  }
+  if (opened_.journal.get() != nullptr) closed = co_await opened_.journal->close();
   forget_journal();
-  co_await rescue_.audit_nodes();
-  co_await rescue_.save();
   co_return closed;
 }
 

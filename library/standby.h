@@ -55,7 +55,7 @@ class Standby {
   OpenedJournal hand_over();
   // The replica leads now, so the last failure to follow is outdated.
   void forget_problem() { problem_.reset(); }
-  // Closes the journal, if it is open. Saves the state if the journal has lost it.
+  // Closes the journal, if it is open.
   Task<Result<void>> close();
 
   // Its journal is null while a leader has it, and while it cannot be read.

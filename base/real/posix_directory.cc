@@ -167,6 +167,19 @@ bool PosixDirectory::may_have_other_names(const std::string& name) const {
          S_ISLNK(status.st_mode);
 }
 
+Result<FileIdentity> PosixDirectory::identity_of(const std::string& name) const {
+  struct stat status {};
+  if (::fstatat(fd_, name.c_str(), &status, 0) != 0)
+    return fail(os_error(errno, fmt::format("asking for the inode of {}", path_of(name))));
+  FileIdentity identity{.inode = status.st_ino};
+  // An old kernel or a sandbox may refuse statx().
+  struct statx more {};
+  if (::statx(fd_, name.c_str(), 0, STATX_BTIME, &more) == 0 && (more.stx_mask & STATX_BTIME) != 0)
+    identity.birth_ns = (static_cast<std::uint64_t>(more.stx_btime.tv_sec) * 1'000'000'000) +
+                        more.stx_btime.tv_nsec;
+  return identity;
+}
+
 Result<void> PosixDirectory::remove(const std::string& name) const {
   std::string path = path_of(name);
   const auto changing = place_->changing();

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/file_identity.h"
 #include "base/real/posix_file.h"
 
 namespace varve {
@@ -42,6 +43,7 @@ class PosixDirectory {
   Result<void> rename_to_new(const std::string& from, const std::string& to) const;
   Result<void> link(const std::string& from, const std::string& to) const;
   bool may_have_other_names(const std::string& name) const;
+  Result<FileIdentity> identity_of(const std::string& name) const;
   Result<void> remove(const std::string& name) const;
   Result<std::vector<std::string>> list() const;
   Result<void> sync() const;

@@ -213,6 +213,12 @@ kj::Promise<bool> RealDirectory::may_have_other_names(std::string name) {
   });
 }
 
+kj::Promise<Result<FileIdentity>> RealDirectory::identity_of(std::string name) {
+  return executor_.run(RunOn::kDiskThread, [directory = directory_, name = std::move(name)] {
+    return directory->identity_of(name);
+  });
+}
+
 kj::Promise<Result<void>> RealDirectory::remove(std::string name) {
   return executor_.run(RunOn::kDiskThread, [directory = directory_, name = std::move(name)] {
     return directory->remove(name);

@@ -6,11 +6,10 @@
 
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
-#include "editlog/format/log_level.h"
 #include "editlog/format/version_file.h"
 #include "editlog/recovery/log_identity.h"
-#include "editlog/recovery/recovery_error.h"
 #include "editlog/recovery/set_aside.h"
+#include "editlog/recovery/start_check.h"
 #include "editlog/segment/segment_copy.h"
 
 namespace varve {
@@ -250,22 +249,8 @@ std::uint64_t usual_segment_bytes(const LocalLogOptions& options) {
 
 Task<Result<RecoveredLog>> recover_log(Seams seams, Directory& directory, LocalLogOptions options,
                                        std::optional<Uuid> expected_namespace) {
-  CO_ASSIGN_OR_RETURN(const auto names, co_await directory.list());
-  const DirectorySurvey found = survey(names);
-  CO_ASSIGN_OR_RETURN(LogIdentity identity,
-                      co_await identify_log(directory, found, expected_namespace));
-  if (refuses(identity.row))
-    co_return fail(recovery_error(identity.row, directory.path(), identity.detail));
-  if (identity.slots->state().tail_unknown && options.on_damage == DamagePolicy::kRefuse)
-    co_return fail(ErrorCode::kDamaged,
-                   fmt::format("recovering {}: frames after its end are lost that only other "
-                               "copies of the log have: it cannot be used alone",
-                               directory.path()));
-  CO_ASSIGN_OR_RETURN(RecoveryPlan plan,
-                      co_await inspect_log(directory, found, identity.slots->state(), options));
-  const auto known = check_level(plan.configurations.newest().bytes);
-  if (!known) co_return fail(known.error().within(directory.path()));
-  Recovery recovery(seams, directory, options, kj::mv(identity), std::move(plan));
+  CO_ASSIGN_OR_RETURN(CheckedLog log, co_await check_log(directory, options, expected_namespace));
+  Recovery recovery(seams, directory, options, kj::mv(log.identity), std::move(log.plan));
   co_return co_await recovery.run();
 }
 

@@ -26,14 +26,9 @@
 namespace varve {
 namespace {
 
-// Checks periodically that the directory of a journal still has the files that the next start
-// needs. The writer's syncs are not enough for that: a sync notices only the loss of the file being
-// written, and an idle writer does not sync at all.
-//
-// Threads: the event loop's.
-
+// An open journal looks for a loss this often. The writer's syncs are not enough for that: a sync
+// notices only the loss of the file being written, and an idle writer does not sync at all.
 constexpr std::chrono::seconds kFileAuditInterval{2};
-constexpr std::chrono::milliseconds kFileAuditPause{200};
 
 Task<Result<TxId>> newest_image_in(Disk& disk, std::string folder) {
   CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, folder));
@@ -55,43 +50,48 @@ Task<Result<std::set<TxId>>> segments_in(Disk& disk, std::vector<std::string> fo
   co_return firsts;
 }
 
-Task<Result<std::string>> search_files(Disk& disk, const JournalUrl& url, const Journal& journal,
-                                       const std::string& images, bool leads) {
+// Whether a segment has gone that no image covers. A lost image ends no term, because the leader
+// makes a new one (protocol R114).
+Task<Result<bool>> misses_segment(Disk& disk, const JournalUrl& url, const Journal& journal,
+                                  const std::string& images) {
   const std::vector<SegmentInfo> known = journal.segments();
   const TxId committed = journal.status().last;
-  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, url.path));
-  if (std::ranges::count(names, kVersionFile) == 0)
-    co_return fmt::format("{}/{} is missing", url.path, kVersionFile);
-  // A shared directory has the files of its epochs in place of slots.
-  if (kind_of(url).traits().own_directory && std::ranges::count(names, kSlotsFile) == 0)
-    co_return fmt::format("{}/{} is missing", url.path, kSlotsFile);
-  if (!leads) co_return std::string();
   CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(disk, url, images));
   CO_ASSIGN_OR_RETURN(const std::set<TxId> found, co_await segments_in(disk, folders.logs));
-  // A lost image ends no term, because the leader makes a new one (protocol R114).
   CO_ASSIGN_OR_RETURN(const TxId image, co_await newest_image_in(disk, images));
-  for (const SegmentInfo& segment : known) {
+  co_return std::ranges::any_of(known, [&](const SegmentInfo& segment) {
     const TxId first = segment.name.first;
-    if (first <= committed && segment.last > image && !found.contains(first))
-      co_return fmt::format("the segment of txid {} is missing in {}", first.value, url.path);
-  }
-  co_return std::string();
+    return first <= committed && segment.last > image && !found.contains(first);
+  });
+}
+
+// Only the checks of a start decide. The whole check reads the segment in progress, so it runs only
+// for a reason. A standby (`leads` is false) does not know which segments the writer has purged.
+Task<Result<void>> look_at_files(Seams seams, const DirectoryKind& kind, const JournalUrl& url,
+                                 const Journal& journal, const std::string& images, bool leads) {
+  CO_TRY(co_await kind.check_identity(seams, url.path));
+  if (!leads) co_return ok();
+  CO_ASSIGN_OR_RETURN(const bool misses, co_await misses_segment(seams.disk, url, journal, images));
+  if (!misses) co_return ok();
+  ImagePoint committed;
+  committed.namespace_id = journal.namespace_id();
+  committed.lineage = journal.lineage();
+  committed.position.txid = journal.status().last;
+  CO_TRY(co_await kind.check_start(seams, url.path, committed));
+  co_return ok();
 }
 
 // Fails with journal_lost() if a file is lost. `journal` must outlive the task, and `images`
-// is this process's image folder. A standby (`leads` is false) checks no segments, because it does
-// not know which segments the writer has purged.
-Task<Result<void>> audit_files(Seams seams, JournalUrl url, const Journal& journal,
-                               std::string images, bool leads) {
-  const LossSearch search = [&] { return search_files(seams.disk, url, journal, images, leads); };
-  co_return co_await confirm_loss(seams.clock, kFileAuditPause, search);
+// is this process's image folder.
+Task<Result<void>> audit_files(Seams seams, const DirectoryKind& kind, JournalUrl url,
+                               const Journal& journal, std::string images, bool leads) {
+  const auto look = [&] { return look_at_files(seams, kind, url, journal, images, leads); };
+  co_return co_await confirm_failed_start(seams.clock, look);
 }
 
-Task<Error> until_files_are_lost(Seams seams, JournalUrl url, const Journal& journal,
-                                 std::string images, bool leads) {
-  const auto audit = [&] { return audit_files(seams, url, journal, images, leads); };
-  co_await seams.clock.after(kFileAuditInterval);
-  const auto pause = [&seams] { return seams.clock.after(kFileAuditInterval); };
+Task<Error> until_files_are_lost(Clock& clock, std::function<Task<Result<void>>()> audit) {
+  co_await clock.after(kFileAuditInterval);
+  const auto pause = [&clock] { return clock.after(kFileAuditInterval); };
   co_return co_await audit_until_lost(pause, audit);
 }
 
@@ -180,11 +180,14 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
   opened.follow = [&clock = seams.clock, &journal](LogPosition after, const MembersAhead&) {
     return poll_behind(clock, journal, after);
   };
-  opened.until_lost = [seams, url, &journal, images](bool leads) -> kj::Promise<Error> {
-    return until_files_are_lost(seams, url, journal, images, leads);
+  opened.audit = [this, seams, url, &journal, images](bool leads) {
+    return audit_files(seams, *this, url, journal, images, leads);
   };
-  opened.audit = [seams, url, &journal, images](bool leads) {
-    return audit_files(seams, url, journal, images, leads);
+  opened.until_lost = [seams, audit = opened.audit](bool leads) -> kj::Promise<Error> {
+    return until_files_are_lost(seams.clock, std::bind_front(audit, leads));
+  };
+  opened.check_start = [this, seams, path = url.path](const ImagePoint& state) {
+    return confirm_start(seams.clock, [=, this] { return check_start(seams, path, state); });
   };
   co_return kj::mv(opened);
 }

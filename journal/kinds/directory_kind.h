@@ -21,6 +21,11 @@ class DirectoryKind : public JournalKind {
   Task<Result<VerifiedJournal>> verify(Seams seams, JournalUrl url,
                                        VerifyProgress progress) const override;
 
+  // The checks of a start, without its changes. The first reads no segment. The second is
+  // OpenedJournal::check_start for one attempt, and returns the errors of a start as they are.
+  virtual Task<Result<void>> check_identity(Seams seams, std::string path) const = 0;
+  virtual Task<Result<TxId>> check_start(Seams seams, std::string path, ImagePoint state) const = 0;
+
  protected:
   ~DirectoryKind() = default;
 

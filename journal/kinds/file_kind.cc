@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
+#include "editlog/recovery/start_check.h"
 #include "editlog/segment/slots_view.h"
 #include "journal/cursor.h"
 #include "journal/directory_member.h"
@@ -10,6 +11,8 @@
 #include "journal/local/directory_follower.h"
 #include "journal/local/local_journal.h"
 #include "journal/log_membership.h"
+#include "journal/lost_journal.h"
+#include "journal/open/start_images.h"
 #include "journal/view/kind_status.h"
 
 namespace varve {
@@ -120,6 +123,23 @@ class FileKind final : public DirectoryKind {
                                              VerifyProgress progress) const override {
     CO_ASSIGN_OR_RETURN(auto directory, co_await seams.disk.open_directory(url.path));
     co_return co_await verify_log(*directory, std::move(progress));
+  }
+
+  Task<Result<void>> check_identity(Seams seams, std::string path) const override {
+    CO_ASSIGN_OR_RETURN(auto directory, co_await seams.disk.open_directory(path));
+    CO_TRY(co_await check_log_identity(*directory, std::nullopt));
+    co_return ok();
+  }
+
+  Task<Result<TxId>> check_start(Seams seams, std::string path, ImagePoint state) const override {
+    CO_ASSIGN_OR_RETURN(auto directory, co_await seams.disk.open_directory(path));
+    const LocalLogOptions refusing;
+    CO_ASSIGN_OR_RETURN(const CheckedLog log,
+                        co_await check_log(*directory, refusing, state.namespace_id));
+    CO_TRY(check_reaches(path, log.plan.end, state.position));
+    const TxId start = log.identity.slots->state().start.position.txid;
+    const bool has_image = co_await has_image_from(seams, images_beside(path), state, start);
+    co_return has_image ? TxId() : start;
   }
 
  private:

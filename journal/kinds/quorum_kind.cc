@@ -75,6 +75,9 @@ class QuorumKind final : public JournalKind {
     opened.audit_nodes = [seams, identity = journal.members().journal()](std::string members) {
       return audit_copies(seams, identity, std::move(members));
     };
+    opened.check_start = [seams, identity = journal.members().journal()](const ImagePoint& state) {
+      return check_start_of_copies(seams, identity, state.configuration, state.position.txid);
+    };
     opened.meet = [seams, &journal](ElectionVoice& voice) {
       const MemberDirectory& members = journal.members();
       return kj::heap<ElectionLinks>(seams, members.journal(), members.addresses(), voice,

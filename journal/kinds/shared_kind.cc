@@ -12,6 +12,8 @@
 #include "journal/kinds/directory_kind.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/lease_setting.h"
+#include "journal/lost_journal.h"
+#include "journal/open/start_images.h"
 #include "journal/open/store_images.h"
 #include "journal/shared/shared_claim.h"
 #include "journal/shared/shared_journal.h"
@@ -36,6 +38,19 @@ struct SharedImages {
   Task<Result<TxId>> oldest_kept(std::size_t keep) {
     CO_ASSIGN_OR_RETURN(const std::vector<TxId> kept, co_await images.counted(keep));
     co_return kept.empty() ? TxId() : kept.back();
+  }
+
+  // Reads a small image, and lists the parts of a large image.
+  Task<Result<bool>> has_image_from(TxId least) {
+    CO_ASSIGN_OR_RETURN(const bool was_read, co_await images.probe(least, kReadAtStopBytesMax));
+    if (was_read) co_return true;
+    CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> all, co_await images.list());
+    if (all.empty()) co_return false;
+    std::vector<ObjectHead> heads(1);
+    CO_ASSIGN_OR_RETURN(heads.front(),
+                        co_await objects.get_head(image_object(all.front().position.txid)));
+    CO_ASSIGN_OR_RETURN(const std::string missing, co_await objects.find_missing_part(heads));
+    co_return missing.empty();
   }
 
   StoredObjects objects;
@@ -197,6 +212,23 @@ class SharedKind final : public DirectoryKind {
 
   Task<KindStatus> status(Seams seams, JournalUrl url) const override {
     return status_of_shared(seams, std::move(url.path));
+  }
+
+  Task<Result<void>> check_identity(Seams seams, std::string path) const override {
+    CO_TRY(co_await SharedDirectory::open_existing(seams, path));
+    co_return ok();
+  }
+
+  Task<Result<TxId>> check_start(Seams seams, std::string path, ImagePoint state) const override {
+    CO_ASSIGN_OR_RETURN(auto shared, co_await SharedDirectory::open_existing(seams, path));
+    if (shared->namespace_id() != state.namespace_id)
+      co_return fail(ErrorCode::kForeign, path + " holds another journal now");
+    CO_ASSIGN_OR_RETURN(const SharedView view, co_await view_shared(*shared));
+    CO_TRY(check_reaches(path, view.end, state.position));
+    if (view.start.txid == TxId()) co_return TxId();
+    SharedImages stored(seams, path, shared->lineage());
+    const Result<bool> has_image = co_await stored.has_image_from(view.start.txid);
+    co_return has_image.value_or(false) ? TxId() : view.start.txid;
   }
 
  private:

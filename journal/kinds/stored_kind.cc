@@ -2,12 +2,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <vector>
 
 #include "base/result.h"
 #include "base/uuid.h"
 #include "journal/heartbeats/heartbeat_links.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
+#include "journal/lost_journal.h"
+#include "journal/open/start_images.h"
 #include "journal/open/store_images.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_journal.h"
@@ -26,6 +30,33 @@ StoredVersion version_with_lease(Random& random, std::chrono::milliseconds lease
   StoredVersion version = new_stored_version(random);
   version.lease = lease;
   return version;
+}
+
+// A stop waits this long for each answer of a store.
+constexpr std::chrono::seconds kStopPatience{2};
+
+// One attempt of OpenedJournal::check_start. A store that lists no image has lost data (S24).
+Task<Result<TxId>> check_stored_start(Seams seams, StoredPlace place, ImagePoint state) {
+  CO_ASSIGN_OR_RETURN(kj::Own<StoredLog> log, co_await StoredLog::open(seams, place));
+  if (log->version().namespace_id != state.namespace_id)
+    co_return fail(ErrorCode::kForeign, log->address() + " holds another journal now");
+  CO_TRY(check_reaches(log->address(), log->tip(), state.position));
+  StoredAudit audit(*log);
+  CO_TRY(co_await audit.audit_parts());
+  // The audit only lists the parts, so it misses a part that was emptied.
+  CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> images, co_await log->images().list());
+  const TxId image = images.empty() ? TxId() : images.front().position.txid;
+  std::uint64_t bytes = 0;
+  for (const auto& [first, segment] : log->packed_segments()) {
+    if (segment.last <= image) continue;
+    CO_ASSIGN_OR_RETURN(const ObjectHead head, co_await log->segment_head(first, segment.last));
+    if ((bytes += head.bytes) > kReadAtStopBytesMax) break;
+    CO_TRY(co_await log->objects().verify(head));
+  }
+  const TxId start = log->start().position.txid;
+  if (start == TxId()) co_return start;
+  const Result<bool> read = co_await log->images().probe(start, kReadAtStopBytesMax);
+  co_return read ? TxId() : start;
 }
 
 class StoredKind final : public JournalKind {
@@ -53,9 +84,10 @@ class StoredKind final : public JournalKind {
     opened.until_lost = [&audit](bool leads) -> kj::Promise<Error> {
       return audit.until_lost(leads);
     };
-    // A leader audits when it stops, and an unreachable archive must not delay that failover.
-    opened.audit = [&audit, has_archive = log.objects().has_archive()](bool leads) {
-      return leads && has_archive ? audit.audit_log() : audit.audit_all();
+    opened.audit = [&audit](bool /*leads*/) { return audit.audit_all(); };
+    const StoredPlace at_stop{url.store, url.archive, kStopPatience};
+    opened.check_start = [seams, at_stop](const ImagePoint& state) {
+      return confirm_start(seams.clock, [=] { return check_stored_start(seams, at_stop, state); });
     };
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> own,
                         co_await open_own_images(seams, images, log.version().namespace_id));

@@ -6,7 +6,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/result.h"
+#include "journal/directory_member.h"
 #include "journal/lease_setting.h"
+#include "journal/lost_journal.h"
+#include "journal/node/upkeep/lost_segments.h"
 
 namespace varve {
 
@@ -86,7 +90,7 @@ void HostedJournal::release(Epoch epoch) {
 }
 
 wire::CopyState HostedJournal::state() const {
-  wire::CopyState state = copy_->state();
+  wire::CopyState state = copy_->vote();
   const AppendSession* reigning = reigning_writer();
   if (lease_.lives() && reigning != nullptr)
     state.writer_alive =
@@ -133,7 +137,14 @@ Task<Result<void>> HostedJournal::close() {
   repair_ = nullptr;
   images_ = nullptr;
   scrub_ = nullptr;
-  co_return co_await copy_->close();
+  // The node has reported known damage already, and nobody needs a copy that the journal has left.
+  const JournalCopyStatus known = copy_->status();
+  const bool seems_whole =
+      known.tail_certain && known.damage.empty() && !known.removed && !gone_to(known.configuration);
+  CO_TRY(co_await copy_->close());
+  if (!seems_whole) co_return ok();
+  const Result<void> starts = co_await check_start_of_copy(seams_, *copy_);  // protocol R141
+  co_return !starts && is_journal_lost(starts.error()) ? starts : ok();
 }
 
 }  // namespace varve

@@ -9,10 +9,12 @@
 #include "fsimage/image_pace.h"
 #include "journal/node/copy/copy_images.h"
 #include "journal/node/copy/image_place.h"
+#include "journal/node/upkeep/lost_segments.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_stream.h"
 #include "journal/wire/node_connection.h"
 #include "journal/wire/stall_guard.h"
+#include "journal/wire/start_question.h"
 
 namespace varve {
 namespace {
@@ -27,8 +29,24 @@ ImageSession::ImageSession(Seams seams, JournalCopy& copy, ImageKeeper& keeper,
                            kj::Own<StreamChannel> channel, std::chrono::nanoseconds patience)
     : seams_(seams), copy_(copy), keeper_(keeper), channel_(kj::mv(channel)), patience_(patience) {}
 
+// Restored files have just passed a start. The other members ask only whether their end counts.
+Task<Result<void>> ImageSession::check_start() {
+  if (copy_.restored().is_pending() && !copy_.log()->tail_certain())
+    co_return fail(ErrorCode::kBusy, "its files are a copy, and its tail is unknown");
+  if (copy_.restored().is_pending()) co_return ok();
+  co_await keeper_.refresh();
+  co_return co_await check_start_of_copy(seams_, copy_);
+}
+
 Task<void> ImageSession::serve(wire::OpenReadImage request) {
   wire::HeldImage image;
+  if (asks_about_start(request)) {
+    const Result<void> starts = co_await check_start();
+    channel_->send(control_head(StreamKind::kOpened),
+                   starts ? opened(image) : opened(wire::Refusal::of(starts.error())));
+    co_await when_told();
+    co_return;
+  }
   for (const wire::HeldImage& held : copy_.images().all())
     if (held.position.txid == request.txid) image = held;
   auto file = co_await copy_.images().open_file(request.txid);

@@ -23,12 +23,13 @@ class ImageSession {
   ImageSession(Seams seams, JournalCopy& copy, ImageKeeper& keeper, kj::Own<StreamChannel> channel,
                std::chrono::nanoseconds patience);
 
-  // Until the image is sent, or the reader is gone.
+  // Until the image is sent, or the reader is gone. It also answers ask_about_start().
   Task<void> serve(wire::OpenReadImage request);
   // Until the image is stored or refused, and the peer was told.
   Task<void> take(wire::OpenWriteImage request);
 
  private:
+  Task<Result<void>> check_start();
   Task<Result<void>> send(File& file, std::uint64_t bytes, DigestStream& digest);
   Task<Result<void>> receive(wire::HeldImage image, File* offered);
   Task<void> say_alive();

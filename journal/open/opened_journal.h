@@ -39,7 +39,12 @@ struct OpenedJournal {
   std::function<kj::Promise<Error>(bool leads)> until_lost;
   // Checks once for such a loss. Empty for a quorum.
   std::function<Task<Result<void>>(bool leads)> audit;
-  // The same for a quorum: see audit_copies(). This function may outlive the journal.
+  // Makes the checks of a start, changes nothing, and compares the log with the state at `state`
+  // (protocol R140). Returns the txid from which on a start needs an image of this host; 0: the
+  // journal needs none, or has one. Errors: journal_lost(); any other error proves nothing. This
+  // function may outlive the journal.
+  std::function<Task<Result<TxId>>(ImagePoint state)> check_start;
+  // As `audit`, for a quorum: see audit_copies(). This function may outlive the journal.
   std::function<Task<Result<void>>(std::string configuration)> audit_nodes;
   // Returns the highest txid that is known to be committed, which `follow` must therefore reach.
   // Empty: this kind of journal does not report it.

@@ -17,4 +17,9 @@ namespace varve {
 // other error.
 Task<Result<void>> audit_copies(Seams seams, JournalIdentity journal, std::string configuration);
 
+// OpenedJournal::check_start for a state at `applied`. Each voter makes the check of its own start
+// (protocol R141). kIo: no voter that answers has the state's last frame.
+Task<Result<TxId>> check_start_of_copies(Seams seams, JournalIdentity journal,
+                                         std::string configuration, TxId applied);
+
 }  // namespace varve

@@ -61,7 +61,7 @@ void judge_member(const QuorumFindings& findings, NodeFinding& finding) {
     finding.problem = "it was removed from the members";
   else if (finding.member && finding.member->disk != finding.state->disk)
     finding.problem = other_disk_text(findings, finding);
-  else if (!finding.state->tail_certain)
+  else if (!finding.state->tail_certain && finding.verdict.value_or("").empty())
     finding.problem =
         "it may have lost the end of its log and does not vote until the writer has repaired it";
   else

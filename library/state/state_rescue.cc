@@ -3,21 +3,26 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/deadline.h"
 #include "base/result.h"
+#include "editlog/format/control.h"
 #include "fsimage/image_directory.h"
 #include "fsimage/image_names.h"
+#include "journal/directory_member.h"
 #include "journal/lost_journal.h"
+#include "journal/open/start_images.h"
 
 namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kRescueAgain{30};
-// A stop waits this long for a disk or a store that does not answer.
-constexpr std::chrono::seconds kLastAuditTimeout{3};
+// A stop waits this long for a disk that hangs.
+constexpr std::chrono::seconds kLastCheckTimeout{10};
 
 // The image directory and its parents may have been deleted with the journal.
 Task<Result<kj::Own<Directory>>> create_with_parents(Disk& disk, std::string path) {
@@ -36,6 +41,7 @@ void StateRescue::note(const Journal& journal) {
   point_.namespace_id = journal.namespace_id();
   point_.lineage = journal.lineage();
   point_.configuration = journal.configuration();
+  log_start_ = journal.start().txid;
 }
 
 bool StateRescue::hear(const Error& error) {
@@ -46,9 +52,7 @@ bool StateRescue::hear(const Error& error) {
 }
 
 void StateRescue::hear_of_open(const Error& error) {
-  const ErrorCode code = error.code();
-  if (code == ErrorCode::kNotFound || code == ErrorCode::kForeign || code == ErrorCode::kDamaged)
-    hear(journal_lost(error.text()));
+  if (blames_the_journal(error)) hear(journal_lost(error.text()));
 }
 
 void StateRescue::clear() {
@@ -60,22 +64,62 @@ void StateRescue::clear() {
 // --- Looking for a loss ---
 
 void StateRescue::use_audits_of(const OpenedJournal& opened) {
-  audit_files_ = opened.audit;
+  check_start_ = opened.check_start;
   audit_nodes_ = opened.audit_nodes;
-}
-
-Task<void> StateRescue::audit_files(bool leads) {
-  if (loss_ || !audit_files_ || !has_state()) co_return;
-  kj::Promise<Result<void>> auditing = audit_files_(leads);
-  const Result<void> whole =
-      co_await within(seams_.clock, kLastAuditTimeout, kj::mv(auditing), "auditing the journal");
-  if (!whole) hear(whole.error());
 }
 
 Task<void> StateRescue::audit_nodes() {
   if (loss_ || !audit_nodes_ || !has_state()) co_return;
   const Result<void> whole = co_await audit_nodes_(point_.configuration);
   if (!whole) hear(whole.error());
+}
+
+// --- A clean stop ---
+
+Task<Result<void>> StateRescue::check_before_stop(bool is_trusted) {
+  // No start follows where a journal has been closed, or has moved away.
+  const Result<Configuration> members = decode_configuration(as_bytes(point_.configuration));
+  const bool is_open = !members || !gone_to(*members);
+  if (is_open && !loss_ && !live_.unlogged() && has_state() && check_start_)
+    co_await prove_start(is_trusted);
+  co_await save();
+  if (!is_open) co_return ok();
+  if (live_.unlogged()) co_return fail(live_.unlogged()->why);
+  co_return loss_ ? fail(*loss_) : ok();
+}
+
+Task<void> StateRescue::prove_start(bool is_trusted) {
+  kj::Promise<Result<TxId>> checking = check_start_(point_of_state());
+  const Result<TxId> least =
+      co_await within(seams_.clock, kLastCheckTimeout, kj::mv(checking), "checking the journal");
+  if (least) {
+    const Result<void> found = co_await see_to_image_from(*least, is_trusted);
+    if (!found)
+      hear(journal_lost(fmt::format("the log begins after txid {}, and a start finds no image: {}",
+                                    least->value, found.error().text())));
+    co_return;
+  }
+  if (hear(least.error())) co_return;
+  // The nodes or the store may only have stopped first. That is no reason for an alarm, but nothing
+  // proves that they have the state.
+  seams_.log(LogLevel::kInfo, least.error().within("the next start cannot be checked").text());
+  const Result<void> kept =
+      co_await see_to_image_from(std::max(live_.changed_at(), log_start_), is_trusted);
+  if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("writing a last image").text());
+}
+
+Task<Result<void>> StateRescue::see_to_image_from(TxId least, bool is_trusted) {
+  if (directory_.empty()) co_return ok();
+  const std::string images = std::filesystem::path(directory_).parent_path();
+  const bool has_image = co_await has_image_from(seams_, images, point_, least);
+  if (has_image) co_return ok();
+  if (live_.position().txid < least || !is_trusted)
+    co_return fail(ErrorCode::kRefused, "the state of this replica is too old, or is disputed");
+  const Turns::Turn turn = co_await saving_.take();
+  CO_TRY(co_await write_image(images));
+  seams_.log(LogLevel::kInfo, fmt::format("a last image of txid {} is written to {}",
+                                          live_.position().txid.value, images));
+  co_return ok();
 }
 
 // --- Saving ---
@@ -88,7 +132,7 @@ Task<void> StateRescue::save() {
   const bool is_there = co_await is_saved(live_.position());
   Result<void> saved = ok();
   // The state may have been dropped during that look at the disk.
-  if (!is_there && has_state()) saved = co_await write_image(point_of_state());
+  if (!is_there && has_state()) saved = co_await save_unlogged();
   due_ = seams_.clock.now() + kRescueAgain;
   if (!saved)
     seams_.log(LogLevel::kError,
@@ -114,17 +158,23 @@ Task<bool> StateRescue::is_saved(LogPosition position) {
   co_return std::ranges::count(*names, image_name(position.txid)) > 0;
 }
 
-Task<Result<void>> StateRescue::write_image(ImagePoint point) {
-  const LogPosition position = point.position;
+Task<Result<void>> StateRescue::write_image(std::string directory) {
+  ImagePoint point = point_of_state();
   std::function<void(ImageSink&)> frozen = live_.freeze();
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder,
-                      co_await create_with_parents(seams_.disk, directory_));
+                      co_await create_with_parents(seams_.disk, std::move(directory)));
   // The directory is opened without a namespace, because it may still hold an image of an earlier
   // journal.
   CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images,
                       co_await ImageDirectory::open(seams_, kj::mv(folder), Uuid()));
   SaveOptions options;
   CO_TRY(co_await images->save(std::move(point), std::move(frozen), std::move(options)));
+  co_return ok();
+}
+
+Task<Result<void>> StateRescue::save_unlogged() {
+  const LogPosition position = point_of_state().position;
+  CO_TRY(co_await write_image(directory_));
   saved_ = position;
   seams_.log(LogLevel::kError, fmt::format("the state that is not in the log is kept in {}, as the "
                                            "image of txid {}; look at it with `varve image`",

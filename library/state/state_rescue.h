@@ -6,6 +6,8 @@
 //     or has this class look for a loss. A loss is not final, because an operator may put the data
 //     back.
 //
+// At a clean stop it also checks that a start would succeed (protocol R140).
+//
 // Threads: the event loop's.
 // Errors:  a failed save is logged, and not returned.
 #pragma once
@@ -27,7 +29,7 @@ namespace varve {
 
 class StateRescue {
  public:
-  // `live` must outlive this object.
+  // `live` must outlive this object. `directory` lies in the image directory; empty: there is none.
   StateRescue(Seams seams, LiveState& live, std::string directory)
       : seams_(seams), live_(live), directory_(std::move(directory)) {}
 
@@ -44,12 +46,15 @@ class StateRescue {
   // nullopt: no loss is known.
   const std::optional<Error>& loss() const { return loss_; }
 
-  // Takes the audits of a journal that was just opened, for the next two functions.
+  // Takes the checks of a journal that was just opened, for the next two functions.
   void use_audits_of(const OpenedJournal& opened);
-  // Each looks for a loss for a few seconds at most, and passes its result to hear().
-  // Precondition of audit_files(): that journal is still open.
-  Task<void> audit_files(bool leads);
+  // Looks for a loss for a few seconds at most, and passes its result to hear().
   Task<void> audit_nodes();
+  // Makes the checks of a start. Writes a last image if a start would lack one, or if the journal
+  // does not answer. An error means that a start would fail or lose data: the state is saved then.
+  // `is_trusted`: no other replica contradicts the state, so a start may load its image.
+  // Precondition: no frame is applied any more.
+  Task<Result<void>> check_before_stop(bool is_trusted);
 
   // Saves the state if there is a reason, unless its image is there already. Precondition: no frame
   // is being applied.
@@ -63,13 +68,17 @@ class StateRescue {
   bool has_state() const { return live_.is_good() && live_.position().txid.value > 0; }
   ImagePoint point_of_state() const;
   Task<bool> is_saved(LogPosition position);
-  Task<Result<void>> write_image(ImagePoint point);
+  Task<void> prove_start(bool is_trusted);
+  Task<Result<void>> see_to_image_from(TxId least, bool is_trusted);
+  Task<Result<void>> save_unlogged();
+  Task<Result<void>> write_image(std::string directory);
 
   Seams seams_;
   LiveState& live_;
   const std::string directory_;
   ImagePoint point_;
-  std::function<Task<Result<void>>(bool leads)> audit_files_;
+  TxId log_start_;
+  std::function<Task<Result<TxId>>(ImagePoint)> check_start_;
   std::function<Task<Result<void>>(std::string configuration)> audit_nodes_;
   std::optional<Error> loss_;
   bool has_logged_unlogged_ = false;

@@ -11,6 +11,7 @@
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
 #include "journal/heartbeats/heartbeat_object.h"
+#include "journal/node/copy/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
 #include "journal/quorum/known_members.h"
@@ -151,7 +152,11 @@ bool run_members(Bytes input) {
   const bool members = run_sealed(input, decode_known_members, encode_known_members);
   const bool scrub = run_sealed(input, decode_scrub_record, encode_scrub_record);
   const bool used = run_sealed(input, decode_used_journal, encode_used_journal);
-  return members || scrub || used;
+  const auto decode_inodes = [](std::string_view text, const std::string& /*path*/) {
+    return decode_inode_record(text);
+  };
+  const bool inodes = run_sealed(input, +decode_inodes, encode_inode_record);
+  return members || scrub || used || inodes;
 }
 
 bool run_control(Bytes input) {

@@ -9,6 +9,7 @@
 #include "editlog/format/segment_format.h"
 #include "fsimage/image_format.h"
 #include "fsimage/table_of_contents.h"
+#include "journal/node/copy/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
 #include "journal/quorum/known_members.h"
@@ -91,6 +92,7 @@ Seeds gather() {
   seeds["members"].push_back(
       encode_known_members({{1, 2}, 3, TxId{42}, {"h1:8485", "[::1]:8485"}}));
   seeds["members"].push_back(encode_scrub_record({std::chrono::minutes(70), TxId{42}}));
+  seeds["members"].push_back(encode_inode_record({"0123", {7, 100}, {8, 200}}));
   seeds["members"].push_back(encode_used_journal({{1, 2}, 3, "zk://z1:2181/varve/rm"}));
   seeds["stream"] = stream_seeds();
   seeds["node"] = node_seeds();

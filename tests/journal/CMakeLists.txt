@@ -60,6 +60,7 @@ varve_test(journal
     shared/shared_nfs_test.cc
     quorum/election_links_test.cc
     node/node_election_test.cc
+    node/inode_record_test.cc
   LINKS varve_backup varve_base_real varve_sim rapidcheck)
 
 varve_test(stored

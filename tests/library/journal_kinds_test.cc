@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -544,8 +545,27 @@ class ReplicaOfEveryKind : public EveryKind {
   }
   void expect_saved_by_stop() {
     const TxId applied = replica_->core().applied();
-    (void)replica_->close();  // a leader's close reports the loss
+    EXPECT_FALSE(replica_->close());
     EXPECT_THAT(disk().list("/rm/images/unlogged"), ElementsAre(image_name(applied)));
+  }
+  // Replaces the content of the files that hold the log, while all processes run.
+  void overwrite_segments(const std::function<Bytes(const std::string& name)>& content_of) {
+    const bool has_nodes = kind().traits().has_nodes;
+    for (const auto& [name, bytes] : accidents().contents()) {
+      if (name.find("/edits_") == std::string::npos || name.ends_with(".tmp")) continue;
+      SimDisk& owner = has_nodes ? cluster_->machine(name.front() - '0').disk() : disk();
+      owner.write_all(name.substr(has_nodes ? 1 : 0), content_of(name));
+    }
+  }
+  void delete_segments(std::string_view prefix = "") {
+    for (const auto& [name, bytes] : accidents().contents())
+      if (name.starts_with(prefix) && name.find("/edits_") != std::string::npos)
+        accidents().remove(name);
+  }
+  void expect_quiet_stop() {
+    const auto closed = replica_->close();
+    EXPECT_TRUE(closed) << closed.error().text();
+    EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
   }
   // Nodes mend their copies from each other, so the replica has nothing to notice.
   void expect_rescued_unless_mended(std::size_t entries) {
@@ -620,6 +640,48 @@ TEST_P(ReplicaOfEveryKind, R124_saves_nothing_at_a_stop_with_a_whole_journal) {
   EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
 }
 
+TEST_P(ReplicaOfEveryKind, R140_writes_no_image_at_a_stop_with_a_whole_journal) {
+  const TxId applied = replica_->core().applied();
+  expect_quiet_stop();
+  EXPECT_FALSE(disk().exists("/rm/images/" + image_name(applied)));
+}
+
+TEST_P(ReplicaOfEveryKind, R140_a_standby_misses_the_newest_commit_at_its_stop) {
+  restart_as_standby();
+  for (int copy = 0; copy < 3 && !holder_of(6).empty(); ++copy) accidents().remove(holder_of(6));
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOfEveryKind, R140_a_standby_misses_an_old_segment_at_its_stop) {
+  restart_as_standby();
+  for (int copy = 0; copy < 3 && !holder_of(3).empty(); ++copy) accidents().remove(holder_of(3));
+  expect_saved_by_stop();
+}
+
+using ReplicaOnFiles = ReplicaOfEveryKind;
+INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaOnFiles, ::testing::Values("file", "shared", "quorum"),
+                         [](const auto& scheme) { return scheme.param; });
+
+TEST_P(ReplicaOnFiles, R140_a_stop_misses_deleted_segments) {
+  delete_segments();
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOnFiles, R140_a_stop_misses_segments_that_are_cut_to_nothing) {
+  overwrite_segments([](const std::string&) { return Bytes(); });
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOnFiles, R140_a_stop_misses_the_commits_that_an_older_segment_lacks) {
+  const Accidents::Contents older = accidents().contents();
+  add(1);
+  // A segment that is newer than the copy was empty then.
+  overwrite_segments([&](const std::string& name) {
+    return older.contains(name) ? Bytes(older.at(name)) : Bytes();
+  });
+  expect_saved_by_stop();
+}
+
 using ReplicaWithSlots = ReplicaOfEveryKind;
 INSTANTIATE_TEST_SUITE_P(Kinds, ReplicaWithSlots, ::testing::Values("file", "quorum"),
                          [](const auto& scheme) { return scheme.param; });
@@ -660,6 +722,40 @@ TEST_P(ReplicaOnNodes, R124_saves_nothing_for_one_lost_copy_or_for_silent_nodes)
   world().run_for(std::chrono::seconds(45));
   ASSERT_TRUE(replica_->close());
   EXPECT_THAT(disk().list("/rm/images"), ::testing::Not(::testing::Contains("unlogged")));
+}
+
+TEST_P(ReplicaOnNodes, R141_segments_that_one_node_has_lost_raise_no_alarm) {
+  delete_segments("1/");
+  expect_quiet_stop();
+}
+
+TEST_P(ReplicaOnNodes, R141_segments_that_two_nodes_have_lost_are_a_loss) {
+  delete_segments("1/");
+  delete_segments("2/");
+  expect_saved_by_stop();
+}
+
+TEST_P(ReplicaOnNodes, R141_the_last_host_stops_without_an_alarm) {
+  cluster_->kill(2);
+  cluster_->lose_power(3);
+  expect_quiet_stop();
+}
+
+TEST_P(ReplicaOnNodes, R141_a_node_that_has_lost_its_segments_stops_with_an_error) {
+  delete_segments("1/");
+  EXPECT_FALSE(wait(cluster_->node(1).stop()));
+  EXPECT_TRUE(wait(cluster_->node(2).stop()));
+}
+
+TEST_P(ReplicaOnNodes, R140_a_stop_after_all_nodes_leaves_an_image_of_the_state) {
+  const TxId applied = replica_->core().applied();
+  for (unsigned node = 1; node <= 3; ++node) cluster_->kill(node);
+  expect_quiet_stop();
+  EXPECT_TRUE(disk().exists("/rm/images/" + image_name(applied)));
+  cluster_->start_all();
+  ASSERT_TRUE(replica_->start());
+  ASSERT_TRUE(replica_->lead());
+  EXPECT_EQ(replica_->state().size(), 6U);
 }
 
 TEST_P(ReplicaOfEveryKind, leads_again_when_all_is_back) {

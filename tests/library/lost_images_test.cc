@@ -62,6 +62,14 @@ TEST_P(LostImages, R114_the_loss_is_told_while_no_checkpoint_succeeds) {
   EXPECT_FALSE(has_survey && why_no_host_starts());
 }
 
+TEST_P(LostImages, R140_a_stop_before_the_next_probe_leaves_an_image) {
+  empty_all_images();
+  EXPECT_EQ(text_of_error(world().wait(a().core().close())), "");
+  ASSERT_NO_FATAL_FAILURE(start(a(), {}));
+  lead(a());
+  expect_balances(20);
+}
+
 INSTANTIATE_TEST_SUITE_P(Kinds, LostImages, ::testing::Values("quorum", "store", "shared", "file"),
                          name_of_kind);
 
@@ -74,6 +82,20 @@ TEST_P(DeletedImages, R114_are_replaced) {
   expect_a_new_image();
 }
 
+using ImagesOfAStandby = LostImages;
+
+TEST_P(ImagesOfAStandby, R140_are_replaced_at_its_stop) {
+  ASSERT_NO_FATAL_FAILURE(start(b(), {}));
+  a().kill();
+  empty_all_images();
+  EXPECT_EQ(text_of_error(world().wait(b().core().close())), "");
+  ASSERT_NO_FATAL_FAILURE(start(b(), {}));
+  lead(b());
+  expect_balances(20);
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, ImagesOfAStandby, ::testing::Values("quorum", "shared", "store"),
+                         name_of_kind);
 INSTANTIATE_TEST_SUITE_P(Kinds, DeletedImages, ::testing::Values("quorum", "file"), name_of_kind);
 
 class DeletedOnlyCopy : public LostImages {

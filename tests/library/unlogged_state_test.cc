@@ -1,7 +1,9 @@
-// All disks of a quorum go back to a snapshot while replicas run (protocol R39).
+// The disks of a quorum go back: all to a snapshot while replicas run (protocol R39), or some to a
+// copy of their files (R142, R143).
 #include <map>
 
 #include "fsimage/image_reader.h"
+#include "tests/library/accidents.h"
 #include "tests/library/three_replicas.h"
 
 namespace varve {
@@ -166,6 +168,136 @@ TEST_P(UnloggedState, is_saved_when_its_disk_has_room_again) {
 }
 
 INSTANTIATE_TEST_SUITE_P(LostCommits, UnloggedState, ::testing::Values(1U, 2U, 3U, 5U, 20U));
+
+class RestoredNode : public ThreeReplicas {
+ protected:
+  void SetUp() override {
+    ThreeReplicas::SetUp();
+    ASSERT_TRUE(replica().start());
+    write(1);
+  }
+  SimReplica& replica() { return *replicas_[0]; }
+  DirectoryAccidents files_of(unsigned node) {
+    return {cluster_.machine(node).disk(), "/journal/rm"};
+  }
+  void write(std::size_t count) {
+    ASSERT_NE(next_after(nullptr, seconds(30)), nullptr);
+    commit(replica(), count);
+    pass(seconds(2));
+  }
+  // Nodes 1 and 2 acknowledge a second transaction. Then node 2 goes back, and all are down.
+  void lose_a_commit_of_node_2() {
+    const Accidents::Contents copy = files_of(2).contents();
+    cluster_.kill(3);
+    write(1);
+    replica().kill();
+    cluster_.kill(1);
+    cluster_.kill(2);
+    files_of(2).put_back(copy);
+  }
+  // The newcomer has no image, and knows nothing of the lost commit.
+  SimReplica* elect_a_newcomer() {
+    if (!replicas_[1]->start()) return nullptr;
+    return next_after(nullptr, seconds(20));
+  }
+  bool waits(unsigned node) { return cluster_.copy(node).restored().wait().has_value(); }
+};
+
+TEST_F(RestoredNode, R143_does_not_vote_until_it_has_heard_all_others) {
+  lose_a_commit_of_node_2();
+  cluster_.start(2);
+  cluster_.start(3);
+  EXPECT_EQ(elect_a_newcomer(), nullptr);
+  EXPECT_THAT(cluster_.copy(2).status().failure,
+              ::testing::AllOf(HasSubstr("with n1:8485;"), HasSubstr("delete /journal/rm/inodes")));
+  cluster_.start(1);
+  SimReplica* leader = elect_a_newcomer();
+  ASSERT_NE(leader, nullptr);
+  EXPECT_EQ(leader->state().size(), 2U);
+  pass(seconds(2));
+  EXPECT_FALSE(cluster_.copy(2).restored().is_pending());
+}
+
+TEST_F(RestoredNode, R143_votes_for_no_log_below_the_best_end_that_it_has_heard) {
+  lose_a_commit_of_node_2();
+  cluster_.start_all();
+  pass(seconds(1));
+  ASSERT_FALSE(waits(2));
+  cluster_.kill(1);
+  EXPECT_EQ(elect_a_newcomer(), nullptr);
+  // Its vote counts for the log of node 1.
+  cluster_.start(1);
+  cluster_.kill(3);
+  SimReplica* leader = elect_a_newcomer();
+  ASSERT_NE(leader, nullptr);
+  EXPECT_EQ(leader->state().size(), 2U);
+}
+
+TEST_F(RestoredNode, R143_adopts_the_promise_that_it_has_forgotten) {
+  const Accidents::Contents copy = files_of(2).contents();
+  ASSERT_TRUE(replica().start());
+  write(1);
+  replica().kill();
+  cluster_.kill(2);
+  files_of(2).put_back(copy);
+  cluster_.start(2);
+  pass(seconds(1));
+  EXPECT_EQ(cluster_.copy(2).log()->promised(), cluster_.copy(1).log()->promised());
+}
+
+TEST_F(RestoredNode, R143_a_cluster_of_copies_with_three_ends_comes_up) {
+  const Accidents::Contents oldest = files_of(3).contents();
+  write(1);
+  const Accidents::Contents older = files_of(2).contents();
+  write(1);
+  replica().kill();
+  for (unsigned node = 1; node <= 3; ++node) cluster_.kill(node);
+  files_of(1).put_back(files_of(1).contents());
+  files_of(2).put_back(older);
+  files_of(3).put_back(oldest);
+  cluster_.start_all();
+  SimReplica* leader = elect_a_newcomer();
+  ASSERT_NE(leader, nullptr);
+  EXPECT_EQ(leader->state().size(), 3U);
+}
+
+TEST_F(RestoredNode, R142_still_waits_after_a_clean_restart) {
+  lose_a_commit_of_node_2();
+  cluster_.start(2);
+  ASSERT_TRUE(world().wait(cluster_.node(2).stop()));
+  cluster_.kill(2);
+  cluster_.start(2);
+  EXPECT_TRUE(waits(2));
+}
+
+TEST_F(RestoredNode, R142_is_noticed_when_the_copy_overwrites_the_files_in_place) {
+  const Accidents::Contents copy = files_of(2).contents();
+  replica().kill();
+  ASSERT_TRUE(world().wait(cluster_.node(2).stop()));
+  for (unsigned node = 1; node <= 2; ++node) cluster_.kill(node);
+  for (const auto& [path, bytes] : copy) cluster_.machine(2).disk().write_all(path, bytes);
+  cluster_.start(2);
+  EXPECT_TRUE(waits(2));
+}
+
+// The files of release 0.8.0 have no record either.
+TEST_F(RestoredNode, R142_votes_when_the_operator_has_deleted_the_record) {
+  lose_a_commit_of_node_2();
+  files_of(2).remove("/journal/rm/inodes");
+  cluster_.start(2);
+  cluster_.start(3);
+  EXPECT_NE(elect_a_newcomer(), nullptr);
+}
+
+TEST_F(RestoredNode, R142_a_restart_and_a_power_loss_make_no_copy) {
+  replica().kill();
+  cluster_.kill(1);
+  cluster_.kill(2);
+  cluster_.start(2);
+  cluster_.lose_power_and_all_unsynced(3);
+  EXPECT_FALSE(waits(2) || waits(3));
+  EXPECT_NE(elect_a_newcomer(), nullptr);
+}
 
 }  // namespace
 }  // namespace varve

@@ -29,6 +29,7 @@ Task<Result<kj::Own<JournalCopy>>> JournalCopy::open(Seams seams, CopyOptions op
   CO_ASSIGN_OR_RETURN(kj::Own<LocalLog> log,
                       co_await LocalLog::open(seams, kj::mv(directory), options.log));
   auto copy = kj::heap<JournalCopy>(seams, std::move(options), kj::mv(log));
+  CO_TRY(co_await copy->restored_.open());
   const Result<void> images = co_await copy->images_.open();
   if (!images) seams.log(LogLevel::kWarning, images.error().within("opening images").text());
   co_return kj::mv(copy);
@@ -44,6 +45,7 @@ JournalCopy::JournalCopy(Seams seams, CopyOptions options, kj::Own<LocalLog> log
              begin_log();
              recent_.rise();
            }),
+      restored_(seams, options_.directory, log_->disk_id()),
       membership_(seams, options_.name, log_),
       images_(seams, options_.directory, log_->namespace_id(), options_.log.disk_reserve_bytes,
               counts(), [this] { return lend_reserve_of(log_.shared()); }),
@@ -71,8 +73,8 @@ wire::Refusal JournalCopy::refuse(ErrorCode code, const std::string& why) const 
 
 std::optional<wire::Refusal> JournalCopy::refusal(Epoch epoch, Uuid writer) const {
   if (log_.closing()) return refuse(ErrorCode::kClosed, "the node is shutting down");
-  if (const auto& failure = log_.failure())
-    return refuse(ErrorCode::kIo, fmt::format("it does not vote: {}", failure->text()));
+  if (const auto& why = failure())
+    return refuse(ErrorCode::kIo, fmt::format("it does not vote: {}", why->text()));
   std::optional<Error> objection = fence_.objection(epoch, writer);
   // Protocol R9. A new copy has promised nothing, and only its log tells how old the journal is.
   if (objection && objection->code() == ErrorCode::kRefused) {
@@ -114,7 +116,19 @@ Task<JournalCopy::PromiseAnswer> JournalCopy::do_promise(Epoch epoch, Uuid write
   seams_.log(LogLevel::kInfo,
              fmt::format("journal {}: epoch {} is promised, older writers are refused",
                          options_.name, epoch.value));
-  co_return PromiseAnswer(state());
+  co_return PromiseAnswer(vote());
+}
+
+Task<Result<void>> JournalCopy::do_end_comparison(LogPosition best_end, Epoch promised,
+                                                  Uuid promised_to) {
+  const Turns::Turn turn = co_await log_.turns().take();
+  if (!log_.usable()) co_return fail(ErrorCode::kIo, "the log cannot be used now");
+  if (promised > log_->promised()) {
+    fence_.raise(promised, promised_to);
+    CO_TRY(co_await log_->promise(promised, promised_to));
+  }
+  restored_.note_compared(best_end);
+  co_return ok();
 }
 
 kj::Promise<StoreAnswer> JournalCopy::append(AppendRequest request) {
@@ -398,6 +412,7 @@ kj::Promise<void> JournalCopy::when_committed_above(TxId txid) {
 Task<Result<void>> JournalCopy::close() {
   log_.begin_closing();
   const Turns::Turn turn = co_await log_.turns().take();
+  if (!log_.failure()) co_await restored_.close();
   auto closed = co_await log_->close();
   recent_.rise();
   co_return closed;

@@ -34,6 +34,7 @@
 #include "journal/node/copy/node_status.h"
 #include "journal/node/copy/recent_frames.h"
 #include "journal/node/copy/reopening_log.h"
+#include "journal/node/copy/restored_files.h"
 #include "journal/node/copy/segment_intake.h"
 #include "journal/segment_schema.h"
 #include "journal/wire/wire.h"
@@ -54,8 +55,11 @@ class JournalCopy {
   Uuid namespace_id() const { return log_->namespace_id(); }
   std::uint64_t lineage() const { return log_->lineage(); }
   JournalIdentity identity() const { return {name(), namespace_id(), lineage()}; }
-  // Where the copy stands, as writers and candidates are told.
+  // Where the copy stands, as writers are told.
   wire::CopyState state() const;
+  // The same for candidates. Restored files that are behind another member answer as a copy with a
+  // hole below that member's end: the end counts, and nobody continues this log (protocol R143).
+  wire::CopyState vote() const;
   // The highest epoch taken up. It may not be durable yet.
   Epoch fence() const { return fence_.epoch(); }
   // Why this writer may not change the copy, whatever state the log is in; nullopt: it may.
@@ -66,7 +70,9 @@ class JournalCopy {
   // What a removed copy answers to those that want its frames.
   Error removal() const;
   // Why nothing can be asked of the copy now; nullopt: it is well.
-  const std::optional<Error>& failure() const { return log_.failure(); }
+  const std::optional<Error>& failure() const {
+    return log_.failure() ? log_.failure() : restored_.wait();
+  }
 
   // From now on the copy makes no disk call on the event loop, since others need the loop too.
   void share_loop() { options_.inline_bytes_max = 0; }
@@ -100,6 +106,13 @@ class JournalCopy {
   // image for that, and txid 0 asks it to lend its reserve (R97).
   Task<Result<void>> purge(Epoch epoch, Uuid writer, TxId upto);
 
+  // Ends the wait of restored files. The node may have forgotten a promise, so it first adopts the
+  // highest one among the members (protocol R143).
+  kj::Promise<Result<void>> end_comparison(LogPosition best_end, Epoch promised, Uuid promised_to) {
+    return tasks_.see_through<Result<void>>(do_end_comparison(best_end, promised, promised_to));
+  }
+  RestoredFiles& restored() { return restored_; }
+
   SegmentIntake& intake() { return intake_; }
   CopyDamage& damage() { return damage_; }
   CopyImages& images() { return images_; }
@@ -131,6 +144,7 @@ class JournalCopy {
   Task<PromiseAnswer> do_promise(Epoch epoch, Uuid writer);
   Task<StoreAnswer> do_restart(Epoch epoch, Uuid writer, LogStart start);
   Task<StoreAnswer> do_settle(Epoch epoch, Uuid writer, TxId upto, std::uint64_t generation);
+  Task<Result<void>> do_end_comparison(LogPosition best_end, Epoch promised, Uuid promised_to);
 
   Task<void> store(AppendBatch& batch);
   Task<std::optional<StoreAnswer>> cut_to_match(const AppendRequest& append,
@@ -154,6 +168,7 @@ class JournalCopy {
   unsigned quick_syncs_owed_ = 0;  // until the loop itself writes again
   CopyActivity activity_;
   ReopeningLog log_;
+  RestoredFiles restored_;
   Fence fence_;
   CopyMembership membership_;
   CopyImages images_;

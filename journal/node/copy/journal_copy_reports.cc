@@ -21,7 +21,7 @@ wire::CopyState JournalCopy::state() const {
   if (state.branches.size() > wire::kPositionsMax)
     state.branches.erase(state.branches.begin() + 1,
                          state.branches.end() - (wire::kPositionsMax - 1));
-  state.tail_certain = log_->tail_certain();
+  state.tail_certain = log_->tail_certain() && !restored_.wait();
   state.configuration = log_->configuration();
   state.removed = removed();
   state.holed = damage_.has_hole();
@@ -30,6 +30,15 @@ wire::CopyState JournalCopy::state() const {
   state.incoming = intake_.reached();
   state.image = images_.incoming();
   return state;
+}
+
+wire::CopyState JournalCopy::vote() const {
+  wire::CopyState vote = state();
+  if (const std::optional<LogPosition> end = restored_.end_to_reach(log_->end())) {
+    vote.holed = true;
+    vote.branches = {vote.committed, *end};
+  }
+  return vote;
 }
 
 JournalCopyStatus JournalCopy::status() {
@@ -56,7 +65,7 @@ JournalCopyStatus JournalCopy::status() {
     status.damage.push_back(damaged.what);
     if (damaged.in_progress && status.newest_damage.empty()) status.newest_damage = damaged.what;
   }
-  if (const auto& failure = log_.failure()) status.failure = failure->text();
+  if (const auto& why = failure()) status.failure = why->text();
   status.is_full = log_.usable() && log_->is_full();
   status.segments = log_->segments().size();
   status.disk_bytes = log_->disk_bytes();

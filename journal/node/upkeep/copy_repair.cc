@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "journal/member_addresses.h"
+#include "journal/node/upkeep/copy_comparison.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/node_connection.h"
 
@@ -61,6 +62,7 @@ bool is_damaged(const LocalLog& log, TxId place) {
 CopyRepair::CopyRepair(Seams seams, JournalCopy& copy, RepairOptions options)
     : seams_(seams), copy_(copy), options_(options) {
   tasks_.add(keep_mending());
+  if (copy.restored().wait()) tasks_.add(compare_with_members(seams, copy, options.patience));
 }
 
 CopyRepair::~CopyRepair() noexcept(false) {}

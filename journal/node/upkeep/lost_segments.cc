@@ -4,10 +4,14 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/result.h"
 #include "editlog/format/segment_names.h"
+#include "editlog/recovery/start_check.h"
+#include "journal/lost_journal.h"
 
 namespace varve {
 namespace {
@@ -17,6 +21,33 @@ constexpr std::uint64_t kConfirmedBytesPerSecond = std::uint64_t{1} << 30;
 Task<Result<std::uint64_t>> size_of_segment(Directory& folder, SegmentName name) {
   CO_ASSIGN_OR_RETURN(kj::Own<File> file, co_await folder.open(file_name(name), {}));
   co_return co_await file->size();
+}
+
+Task<Result<void>> identify_copy(Disk& disk, std::string directory) {
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await disk.open_directory(directory));
+  CO_TRY(co_await check_log_identity(*folder, std::nullopt));
+  co_return ok();
+}
+
+// Appends go on meanwhile. To the check they look like a hole or a lost tail above `end`.
+Task<Result<void>> try_start(Disk& disk, JournalCopy& copy) {
+  const std::shared_ptr<LocalLog> log = copy.log();
+  const LogPosition end = log->end();
+  LocalLogOptions options;
+  options.on_damage = DamagePolicy::kServe;
+  options.end_behind_hole = false;
+  CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await disk.open_directory(copy.directory()));
+  CO_ASSIGN_OR_RETURN(const CheckedLog found,
+                      co_await check_log(*folder, options, log->namespace_id()));
+  CO_TRY(check_reaches(copy.directory(), found.plan.end, end));
+  if (found.identity.slots->state().tail_unknown || (found.plan.tail_lost && log->end() == end))
+    co_return fail(ErrorCode::kDamaged, fmt::format("the log of {} is corrupt after txid {}",
+                                                    copy.directory(), found.plan.end.txid.value));
+  for (const auto& segment : found.plan.segments)
+    if (const auto* range = std::get_if<DamagedRange>(&segment);
+        range != nullptr && range->last.txid > copy.images().newest())
+      co_return fail(ErrorCode::kDamaged, range->damage.what);
+  co_return ok();
 }
 
 }  // namespace
@@ -37,18 +68,14 @@ Task<void> look_for_lost_segments(Disk& disk, JournalCopy& copy) {
 }
 
 Task<Result<void>> check_files_of_copy(Disk& disk, std::string directory) {
-  Result<kj::Own<Directory>> folder = co_await disk.open_directory(directory);
-  Result<std::vector<std::string>> names = std::vector<std::string>();
-  if (folder)
-    names = co_await (*folder)->list();
-  else if (folder.error().code() != ErrorCode::kNotFound)
-    co_return ok();
-  if (!names) co_return ok();
-  const bool has_version = std::ranges::count(*names, kVersionFile) > 0;
-  if (has_version && std::ranges::count(*names, kSlotsFile) > 0) co_return ok();
-  co_return fail(ErrorCode::kDamaged,
-                 fmt::format("{}/{} is missing: put it back, or replace this member", directory,
-                             has_version ? kSlotsFile : kVersionFile));
+  const Result<void> found = co_await identify_copy(disk, std::move(directory));
+  if (found || !blames_the_journal(found.error())) co_return ok();
+  co_return fail(ErrorCode::kDamaged, found.error().text());
+}
+
+Task<Result<void>> check_start_of_copy(Seams seams, JournalCopy& copy) {
+  const auto attempt = [&] { return try_start(seams.disk, copy); };
+  co_return co_await confirm_failed_start(seams.clock, attempt);
 }
 
 bool has_lost_segment(JournalCopy& copy) {

@@ -4,15 +4,18 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "editlog/format/segment_names.h"
 #include "library/replica_core.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/health.h"
 #include "tests/simulation/simulate/image_files.h"
+#include "tests/simulation/simulate/losses.h"
 
 namespace varve::sim {
 
@@ -127,6 +130,50 @@ bool has_saved_its_state(Stage& stage, Host& host) {
          saved.front().txid >= stage.history.visible();
 }
 
+void destroy_segments_below(SimDisk& disk, const std::string& folder, bool empties) {
+  for (const std::string& name : disk.list(folder)) {
+    const std::string path = fmt::format("{}/{}", folder, name);
+    if (!disk.exists(path))
+      destroy_segments_below(disk, path, empties);
+    else if (parse_segment_name(name) && empties)
+      disk.truncate_to(path, 0);
+    else if (parse_segment_name(name))
+      disk.remove_file(path);
+  }
+}
+
+void destroy_segments(Stage& stage) {
+  const Site& site = *stage.site;
+  const bool empties = stage.random().percent(50);
+  stage.say(empties ? "all segments are emptied" : "all segments are deleted");
+  for (const Node* node : site.members) destroy_segments_below(node->disk(), Node::kCopy, empties);
+  if (site.is_file()) destroy_segments_below(stage.host(0).disk(), site.url().path, empties);
+  if (site.has(kFileServer))
+    destroy_segments_below(stage.file_server().disk(), site.url().path, empties);
+  if (site.has(kStore))
+    std::erase_if(stage.stores.at(site.store()).objects, [](const auto& object) {
+      return object.first.starts_with("tail/") || object.first.starts_with("segments/");
+    });
+}
+
+// Returns the newest state that a replica has saved at its stop.
+std::optional<Restorable> stop_replicas_cleanly(Stage& stage) {
+  for (Host* host : stage.hosts())
+    if (host->runs()) host->close();
+  stage.await("a replica does not stop", [&stage] {
+    return std::ranges::all_of(stage.hosts(),
+                               [](const Host* host) { return !host->runs() || host->is_closed(); });
+  });
+  stage.stop_programs();
+  std::optional<Restorable> newest;
+  for (Host* host : stage.hosts()) {
+    const ImageFiles saved = images_in(*host, host->images() + "/unlogged");
+    if (!saved.empty() && saved.front().txid >= stage.history.visible())
+      newest = backup_of_saved_state(stage, *host, saved.front().txid);
+  }
+  return newest;
+}
+
 // --- Small disks ---
 
 void shrink_disk(Stage& stage, Process& process) {
@@ -188,6 +235,33 @@ bool lose_needed_images(Stage& stage) {
                   [node] { return images_in(*node, Node::kImages).size() <= 2; });
   }
   end_own_options(stage);
+  return true;
+}
+
+bool lose_files_before_a_stop(Stage& stage) {
+  restart_with_frequent_checkpoints(stage);
+  for (int round = 0; round < 3; ++round) write_until_next_image(stage, 0, "before a loss");
+  write_a_batch(stage, 2, 0, "before a loss");
+  stage.pass(2s + (4 * stage.busy_time()));
+  stage.judge.excuse(Rule::kNoFalseAlarm);
+  if (stage.random().percent(50))
+    destroy_segments(stage);
+  else
+    for (const ImageFile& image : images_of_site(stage)) destroy(stage, image, false);
+  const std::optional<Restorable> saved = stop_replicas_cleanly(stage);
+  stage.count(saved ? "stops that save a state" : "stops after a loss that a start bears");
+  if (saved) {
+    stage.trial_options = nullptr;
+    stage.writes = true;
+    restore_anywhere(stage, *saved);
+  } else {
+    stop_everything(stage);
+    stage.start_programs();
+    for (int round = 0; round < 3; ++round)
+      write_until_next_image(stage, 0, "after a clean stop that has saved no state");
+    end_own_options(stage);
+  }
+  stage.judge.end_excuse(Rule::kNoFalseAlarm);
   return true;
 }
 

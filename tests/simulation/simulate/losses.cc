@@ -86,13 +86,7 @@ Restorable gather_the_saved_states(Stage& stage) {
       return is_unfit(host) ? host->disk().exists(path_at(host)) : applied(host) < applied(newest);
     });
   });
-  const TxId txid = newest->core().applied();
-  const std::string rescue = "/op/" + stage.new_name("rescue");
-  SimDisk& disk = stage.workstation().disk();
-  disk.add_directory(rescue + "/journal");
-  disk.add_directory(rescue + "/images");
-  disk.write_all(rescue + "/images/" + image_name(txid), newest->disk().read_all(path_at(newest)));
-  return {rescue, stage.history.visible(), txid};
+  return backup_of_saved_state(stage, *newest, newest->core().applied());
 }
 
 // A replica whose disk has failed at its start may have no note of its journal.
@@ -148,6 +142,16 @@ bool lose_data_under_replicas(Stage& stage, const std::string& address) {
 }
 
 }  // namespace
+
+Restorable backup_of_saved_state(Stage& stage, const Host& host, TxId txid) {
+  const std::string rescue = "/op/" + stage.new_name("rescue");
+  SimDisk& disk = stage.workstation().disk();
+  disk.add_directory(rescue + "/journal");
+  disk.add_directory(rescue + "/images");
+  disk.write_all(rescue + "/images/" + image_name(txid),
+                 host.disk().read_all(host.images() + "/unlogged/" + image_name(txid)));
+  return {rescue, stage.history.visible(), txid};
+}
 
 bool lose_data_of_the_journal(Stage& stage) {
   return lose_data_under_replicas(stage, stage.site->store());

@@ -1,9 +1,15 @@
 // Trials in which a store is emptied, is put back to an older copy, or loses one object.
 #pragma once
 
+#include "tests/simulation/simulate/tool.h"
+
 namespace varve::sim {
 
+class Host;
 class Stage;
+
+// As the manual does, this makes a backup without a log of the state that `host` has saved.
+Restorable backup_of_saved_state(Stage& stage, const Host& host, TxId txid);
 
 // Rules S21 to S26 of docs/internals/store-protocol.md. Both end with a restore.
 bool lose_data_of_the_journal(Stage& stage);

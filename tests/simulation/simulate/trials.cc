@@ -12,6 +12,7 @@
 #include "journal/node/copy/journal_copy.h"
 #include "journal/quorum/pair_rule.h"
 #include "library/replica_core.h"
+#include "tests/library/accidents.h"
 #include "tests/simulation/lost_files.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/file_trials.h"
@@ -482,6 +483,43 @@ bool put_all_disks_back(Stage& stage) {
   return true;
 }
 
+// A bare majority acknowledges a write. One of its nodes then gets a copy of its older files, and
+// starts with the minority that lacks the write (protocol R143). The history notices a loss.
+bool put_a_node_back(Stage& stage) {
+  std::vector<Node*> holders = stage.site->members;
+  Node& victim = *stage.one_of(holders);
+  std::erase(holders, &victim);
+  victim.kill();
+  DirectoryAccidents files(victim.disk(), Node::kCopy);
+  const Accidents::Contents copy = files.contents();
+  stage.settle();
+  const auto stop_for_good = [&stage](Node& node) {
+    node.kill();
+    stage.keep_down(node);
+  };
+  while (2 * holders.size() > stage.site->members.size() - 1) {
+    stop_for_good(*holders.back());
+    holders.pop_back();
+  }
+  stage.await_write("without a minority of the nodes");
+  stage.stop_programs();
+  stage.heal();
+  for (Node* node : holders) stop_for_good(*node);
+  victim.kill();
+  stage.say(victim.name() + " is put back from a copy of its files");
+  victim.disk().settle();
+  files.put_back(copy);
+  stage.start_programs();
+  stage.pass(stage.lease + 3s + (4 * stage.busy_time()));
+  stage.heal();
+  stage.await_write("after a node was put back");
+  stage.settle();
+  stage.await(victim.name() + " still takes its files for a copy", [&victim] {
+    return victim.copy() != nullptr && !victim.copy()->restored().is_pending();
+  });
+  return true;
+}
+
 bool rot_a_tail(Stage& stage) {
   const Time lease = lease_in_force(stage);
   Node& node = *stage.one_of(stage.site->members);
@@ -664,6 +702,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"shortage-passes", 8, kOwnDirectory, wait_out_a_shortage},
     {"writers-depose-each-other", 8, kFileServer, let_writers_depose_each_other},
     {"disks-go-back", 6, kThreeNodes, put_all_disks_back},
+    {"node-is-put-back", 6, kThreeNodes, put_a_node_back},
     {"tail-rots", 4, kNodes, rot_a_tail},
     {"one-of-two-fails", 8, kPairWithArbiter, lose_one_of_two},
     {"leader-is-deaf", 6, kPairWithArbiter, make_the_leader_deaf},
@@ -681,6 +720,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"nodes-are-flooded", 2, kThreeNodes, flood_the_nodes},
     {"finished-segment-rots", 6, kThreeNodes, rot_a_finished_segment},
     {"needed-images-lost", 10, 0, lose_needed_images},
+    {"files-vanish-before-a-stop", 8, 0, lose_files_before_a_stop},
     {"room-for-two-images", 5, 0, leave_room_for_two_images},
     {"short-terms", 3, 0, keep_terms_short},
     {"health-is-tried", 24, kElections, take_the_tools_at_their_word, "clients"},

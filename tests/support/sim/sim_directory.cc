@@ -121,6 +121,14 @@ kj::Promise<bool> SimDirectory::may_have_other_names(std::string name) {
   return disk_.state_.names_of_file(path_of(name)) != 1;
 }
 
+// The simulated disk uses no inode number twice, so it needs no birth time.
+kj::Promise<Result<FileIdentity>> SimDirectory::identity_of(std::string name) {
+  if (disk_.crashed_ || generation_ != disk_.generation_) return kj::NEVER_DONE;
+  const SimInodeNumber inode = names().find(name);
+  if (inode == 0) return Result<FileIdentity>(fail(ErrorCode::kNotFound, "no " + path_of(name)));
+  return Result<FileIdentity>(FileIdentity{.inode = inode});
+}
+
 kj::Promise<Result<void>> SimDirectory::remove(std::string name) {
   SimOperation operation{.op = SimOp::kRemove, .path = path_of(name)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);

@@ -3,12 +3,13 @@
 
 #include <memory>
 
+#include "base/file_identity.h"
 #include "base/open_names.h"
 #include "tests/support/sim/sim_disk.h"
 
 namespace varve {
 
-class SimDirectory final : public Directory {
+class SimDirectory final : public Directory, public IdentifyingDirectory {
  public:
   SimDirectory(SimDisk& disk, std::string path);
 
@@ -19,6 +20,7 @@ class SimDirectory final : public Directory {
   kj::Promise<Result<void>> rename_to_new(std::string from, std::string to) override;
   kj::Promise<Result<void>> link(std::string from, std::string to) override;
   kj::Promise<bool> may_have_other_names(std::string name) override;
+  kj::Promise<Result<FileIdentity>> identity_of(std::string name) override;
   kj::Promise<Result<void>> remove(std::string name) override;
   kj::Promise<Result<std::vector<std::string>>> list() override;
   kj::Promise<Result<void>> sync() override;
