@@ -13,7 +13,7 @@ Task<Result<void>> RestoredFiles::open() {
   CO_ASSIGN_OR_RETURN(const bool is_copy,
                       co_await are_files_copied(seams_.disk, directory_, disk_));
   if (!is_copy) {
-    co_await record();
+    tasks_.add(record());
     co_return ok();
   }
   wait_for({"the other members"});
@@ -23,6 +23,7 @@ Task<Result<void>> RestoredFiles::open() {
 
 // Somebody may have put a copy under the running node. The next start must still notice that.
 Task<void> RestoredFiles::close() {
+  co_await writing_.take();  // the write of open() has ended then
   const Result<bool> is_copy = co_await are_files_copied(seams_.disk, directory_, disk_);
   if (!is_copy.value_or(true)) co_await record();
 }
@@ -57,6 +58,7 @@ Task<void> RestoredFiles::finish() {
 
 // A node with a full disk must still start and stop. The old record stays in force then.
 Task<void> RestoredFiles::record() {
+  const Turns::Turn turn = co_await writing_.take();
   const Result<void> written = co_await write_inode_record(seams_.disk, directory_, disk_);
   if (!written)
     seams_.log(LogLevel::kWarning, written.error().within("recording the inodes").text());

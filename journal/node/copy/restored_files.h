@@ -16,6 +16,8 @@
 
 #include "base/seams.h"
 #include "base/task.h"
+#include "base/tasks.h"
+#include "base/turns.h"
 #include "varve/error.h"
 #include "varve/types.h"
 
@@ -26,6 +28,8 @@ class RestoredFiles {
   RestoredFiles(Seams seams, std::string directory, Uuid disk)
       : seams_(seams), directory_(std::move(directory)), disk_(disk) {}
 
+  // Renews the record of originals in the background, so that a slow disk delays no start or
+  // format.
   Task<Result<void>> open();
   // Renews the record, so that a copy which was taken from the running node does not fit it.
   Task<void> close();
@@ -51,6 +55,8 @@ class RestoredFiles {
   const Uuid disk_;
   std::optional<Error> wait_;
   std::optional<LogPosition> best_end_;
+  Turns writing_;
+  Tasks tasks_;  // destroyed first
 };
 
 }  // namespace varve
