@@ -19,8 +19,6 @@ namespace {
 constexpr std::chrono::nanoseconds kWatchPeriod = std::chrono::seconds(1);
 // A disk may be full for a moment, while an image fails. That must not cost the older images.
 constexpr unsigned kFullLooksMin = 3;
-// By default a backup begins a round each minute.
-constexpr unsigned kFullLooksForBackup = 90;
 // One that takes longer counts as failing. A standby alone may take half of this.
 constexpr std::chrono::hours kCheckpointOverdue{2};
 // A node purges when it has fetched the image, which takes about as long as making it.
@@ -72,6 +70,12 @@ Checkpointer::Checkpointer(Seams seams, HostImages& images, Journal& journal,
   });
 }
 
+void Checkpointer::wait_for_backups(kj::Own<PurgeGate> gate) {
+  CHECK(gate_.get() == nullptr);
+  gate_ = kj::mv(gate);
+  resuming_.add(resume_delayed_purges());
+}
+
 void Checkpointer::start_from(TxId image, SinceCheckpoint since) {
   const ImageInfo newest = images_.newest();
   image_bytes_ = std::max(newest.bytes, newest.raw_bytes);
@@ -117,7 +121,7 @@ void Checkpointer::free_full_log() {
   if (!checkpoints_by_itself(policy_, &journal_)) return;
   const bool is_idle = running_ == nullptr && waiting_ == 0;
   const bool is_full = journal_.is_full();
-  full_looks_ = is_full && is_idle ? std::min(full_looks_ + 1, kFullLooksForBackup) : 0;
+  full_looks_ = is_full && is_idle ? std::min(full_looks_ + 1, kFullLooksMin) : 0;
   if (!is_idle || is_backing_off()) return;
   // The status shows the failure until a checkpoint succeeds, and the policy may wait for an hour.
   if (must_retry_ && !is_full) {
@@ -127,8 +131,6 @@ void Checkpointer::free_full_log() {
   if (end_of_finished_segments() <= std::max(journal_.start().txid, tried_segments_end_)) return;
   // A store's writer finishes a segment at each refusal, so a new segment alone is no progress.
   if (changed_at_() <= tried_change_) return;
-  const TxId needed = std::min(end_of_finished_segments(), changed_at_());
-  if (full_looks_ < kFullLooksForBackup && backup_lacks_ && backup_lacks_(needed)) return;
   seams_.log(LogLevel::kWarning, "the journal is full, so a checkpoint frees its log");
   auto joined = run(Purpose::kForRoom);
 }
@@ -183,6 +185,8 @@ Task<Result<TxId>> Checkpointer::run_next() {
 Task<Result<TxId>> Checkpointer::checkpoint(Purpose purpose) {
   const auto began = began_ = seams_.clock.now();
   just_made_ = TxId();
+  if (resumed_.taken()) co_await resumed_.take();
+  if (gate_.get() != nullptr && journal_.is_full()) co_await let_backups_copy_full_log();
   bool makes_room = journal_.is_full();
   if (makes_room && purpose == Purpose::kRoutine) makes_room = co_await images_.is_short_of_space();
   const TxId segments_end = end_of_finished_segments();
@@ -276,6 +280,7 @@ Task<Result<TxId>> Checkpointer::save_and_purge() {
 }
 
 Task<void> Checkpointer::purge(const CheckpointPolicy& policy) {
+  if (delayed_) delayed_->policy = policy;
   const Result<void> purged = co_await try_to_purge(policy);
   if (purged)
     purging_.clear();
@@ -291,7 +296,8 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
   const std::set<TxId> kept = newest_images(policy.images_kept);
   // Until there are as many images as wanted, the log is the second copy, if the disk has room.
   if (kept.empty() || (kept.size() < policy.images_kept && !is_short)) co_return ok();
-  const TxId limit = purge_limit(policy, *kept.begin(), journal_.segments());
+  const TxId due = purge_limit(policy, *kept.begin(), journal_.segments());
+  const TxId limit = co_await limit_for_backups(policy, due);
   if (limit.value == 0) co_return ok();
   // The log gives way to a single image only if that image was read in this checkpoint (R97).
   const TxId start = journal_.start().txid;
@@ -303,6 +309,40 @@ Task<Result<void>> Checkpointer::try_to_purge(CheckpointPolicy policy) {
   auto purged = co_await journal_.purge(limit);
   if (!purged) co_return fail(purged.error().within("purging the log that the images cover"));
   co_return ok();
+}
+
+Task<TxId> Checkpointer::limit_for_backups(CheckpointPolicy policy, TxId due) {
+  if (gate_.get() == nullptr || due == TxId()) co_return due;
+  const TxId allowed = co_await gate_->limit(due, journal_.is_full());
+  delayed_.reset();
+  if (gate_->has_laggard()) delayed_ = DelayedPurge{policy, due, allowed};
+  co_return allowed;
+}
+
+// The round comes before the checkpoint, which would otherwise give up the older images and free
+// nothing (R132).
+Task<void> Checkpointer::let_backups_copy_full_log() {
+  const TxId needed = std::min(end_of_finished_segments(), changed_at_());
+  while (!stopped_ && journal_.is_full()) {
+    const TxId allowed = co_await gate_->limit(needed, true);
+    if (allowed == needed) break;
+    co_await seams_.clock.after(kRoomLookInterval);
+  }
+  // The gate's problem must end when its backup catches up, also if no purge follows.
+  if (gate_->has_laggard() && !delayed_) delayed_ = DelayedPurge{policy_, needed, needed};
+}
+
+// No checkpoint waits for a backup while the journal has room. Only its purge does (R131).
+Task<void> Checkpointer::resume_delayed_purges() {
+  while (true) {
+    co_await seams_.clock.after(delayed_ ? gate_->pause() : kWatchPeriod);
+    // A checkpoint that runs will purge by itself.
+    if (!delayed_ || status_.running || resumed_.taken()) continue;
+    const Turns::Turn turn = resumed_.take_now();
+    const DelayedPurge before = *delayed_;
+    const TxId allowed = co_await limit_for_backups(before.policy, before.due);
+    if (allowed > before.allowed) co_await purge(before.policy);
+  }
 }
 
 // A node lists only its two newest images. The older ones still count, because their makers keep as
@@ -351,6 +391,7 @@ void Checkpointer::record(const Result<TxId>& result, std::chrono::nanoseconds b
 kj::Promise<void> Checkpointer::stop() {
   stopped_ = true;
   watch_ = nullptr;
+  resuming_.clear();
   if (running_ == nullptr) return kj::READY_NOW;
   return KJ_ASSERT_NONNULL(running_).addBranch().ignoreResult();
 }

@@ -7,7 +7,7 @@
 // Threads:   the event loop's.
 // Durable:   when run() resolves with a txid, that image is published (see ImageDirectory::save),
 //            here or elsewhere; older images beyond the policy are gone, and the log behind the
-//            oldest one kept is purged.
+//            oldest one kept is purged, as far as the backups have it. The rest follows later.
 // Errors:    run() resolves with the error of the image; a failure to purge is logged and tried
 //            again with the next checkpoint.
 // Invariant: the log above the oldest image kept is never purged.
@@ -28,9 +28,12 @@
 #include "base/recurring_failure.h"
 #include "base/seams.h"
 #include "base/task.h"
+#include "base/tasks.h"
+#include "base/turns.h"
 #include "checkpointer/checkpoint_policy.h"
 #include "journal/journal.h"
 #include "journal/open/host_images.h"
+#include "journal/purge_gate.h"
 #include "varve/image.h"
 
 namespace varve {
@@ -67,9 +70,10 @@ class Checkpointer {
                std::function<kj::Promise<Result<SavedImage>>()> elsewhere = {});
   KJ_DISALLOW_COPY(Checkpointer);
 
-  // `lacks` says that a working backup has not copied this txid yet. A full journal then waits for
-  // that backup, for a bounded time, before it purges its log by itself (R97).
-  void wait_for_backup(std::function<bool(TxId)> lacks) { backup_lacks_ = std::move(lacks); }
+  // From now on each purge stops where `gate` says, and continues when the backups have caught up.
+  void wait_for_backups(kj::Own<PurgeGate> gate);
+  // See PurgeGate::problem().
+  std::string backup_problem() const { return gate_.get() == nullptr ? "" : gate_->problem(); }
 
   // The newest image, and what was applied behind it.
   void start_from(TxId image, SinceCheckpoint since);
@@ -101,11 +105,21 @@ class Checkpointer {
   BackgroundWork background() const;
 
  private:
+  // A purge for which a backup lacked transactions.
+  struct DelayedPurge {
+    CheckpointPolicy policy;
+    TxId due;
+    TxId allowed;
+  };
+
   Task<Result<TxId>> checkpoint(Purpose purpose);
   Task<Result<TxId>> save_and_purge();
   Task<void> keep_only(TxId image);
   Task<void> purge(const CheckpointPolicy& policy);
   Task<Result<void>> try_to_purge(CheckpointPolicy policy);
+  Task<TxId> limit_for_backups(CheckpointPolicy policy, TxId due);
+  Task<void> let_backups_copy_full_log();
+  Task<void> resume_delayed_purges();
   Task<Result<SavedImage>> make_image();
   Task<Result<SavedImage>> save();
   Task<void> note_images_elsewhere();
@@ -138,7 +152,9 @@ class Checkpointer {
   std::chrono::nanoseconds not_before_{0};  // back-off after a failure
   std::uint64_t failures_in_a_row_ = 0;
   std::chrono::nanoseconds began_{0};  // the running one
-  std::function<bool(TxId)> backup_lacks_;  // may be empty
+  kj::Own<PurgeGate> gate_;            // null: no purge waits
+  std::optional<DelayedPurge> delayed_;
+  Turns resumed_;  // taken while a delayed purge runs; a checkpoint waits for that purge
   unsigned full_looks_ = 0;            // in a row, that have found the journal full
   // The log and the state of the last checkpoint that has done all it could for a full journal.
   TxId tried_segments_end_;
@@ -152,6 +168,7 @@ class Checkpointer {
   kj::Maybe<kj::ForkedPromise<std::shared_ptr<Result<TxId>>>> running_;
   kj::Promise<void> cleared_ = nullptr;
   kj::Promise<void> watch_ = nullptr;
+  Tasks resuming_;
 };
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include "editlog/format/removal_mark.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/segment_names.h"
+#include "journal/backup_registry.h"
 
 namespace varve {
 namespace {
@@ -40,6 +41,7 @@ bool is_heartbeat_object(const std::string& path) {
 }
 
 bool is_folder_of_journal(FilesOf place, const std::string& path) {
+  if (path == kBackupsFolder) return true;
   if (place == FilesOf::kNodesCopy) return path == "images";
   if (place == FilesOf::kDirectory) return path == "replicas";
   return fits_a_pattern(
@@ -79,6 +81,7 @@ Task<Result<void>> remove_path(Disk& disk, std::string path) {
 }  // namespace
 
 bool is_file_of_journal(FilesOf place, const std::string& path) {
+  if (fits_a_pattern(path, {"backups/replicas", "backups/@", "backups/.draft-*"})) return true;
   switch (place) {
     case FilesOf::kNodesCopy:
       return is_file_of_log(path) ||

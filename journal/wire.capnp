@@ -276,6 +276,7 @@ struct Request @0xc7a15e8d3b92f604 {
     transfer @20 :Text;         # to the replica of this name; handed on to the active one
     checkpoint @22 :Void;       # this and the next are handed on too, and answered by a text for people
     finalize @23 :Bool;         # the upgrade of the program; true: also over replicas and nodes that are away
+    backups @27 :Text;          # entries of the registry of backups, to be merged; answered by a text with all entries
   }
   padding @21 :Data;            # only makes the message large
   ofClient @24 :Bool;           # beside `replicas`: the asker only looks for the leader, and needs no new tries

@@ -19,7 +19,7 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   checkpointer_ = kj::heap<Checkpointer>(
       seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
-  checkpointer_->wait_for_backup(config_.backup_lacks);
+  if (config_.purge_gate) checkpointer_->wait_for_backups(config_.purge_gate(seams_, journal_));
   probe_ = kj::heap<ImageProbe>(seams_, images_, journal_, *checkpointer_,
                                 recovered.images_passed_over > 0);
   const TxId last = std::max(last_mark, images_.newest().txid);
@@ -136,7 +136,15 @@ std::vector<BackgroundWork> LeaderCheckpoints::background() const {
     work.image_is_lost = probe_.get() != nullptr && !probe_->loss().empty();
     if (work.image_is_lost && work.problem.empty()) work.problem = probe_->loss();
     if (work.image_is_lost) work.state = BackgroundWork::State::kFailing;
-    return all_work(std::move(work), config_, &journal_);
+    std::vector<BackgroundWork> all = all_work(std::move(work), config_, &journal_);
+    // A backup in another process has no other way into the status and the alerts (R131).
+    BackgroundWork& backup =
+        *std::ranges::find(all, BackgroundWork::Kind::kBackup, &BackgroundWork::kind);
+    if (const std::string overdue = checkpointer_->backup_problem(); !overdue.empty()) {
+      backup.state = BackgroundWork::State::kFailing;
+      backup.problem += (backup.problem.empty() ? "" : "; ") + overdue;
+    }
+    return all;
   }
   const bool is_on = checkpoints_by_itself(config_.checkpoint, &journal_);
   return all_work(work_of(BackgroundWork::Kind::kCheckpoint, is_on, false, {}), config_, &journal_);

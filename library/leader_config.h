@@ -40,7 +40,8 @@ struct LeaderConfig {
   std::string unlogged_directory;  // for the image of a state that is not in the log
   ApplyNotesOptions notes;
   std::function<BackgroundWork()> backup;  // gives the backup's status; empty: there is no backup
-  std::function<bool(TxId)> backup_lacks;  // see Checkpointer::wait_for_backup(); may be empty
+  // Makes the gate for the purges of one term. The journal outlives the gate. May be empty.
+  std::function<kj::Own<PurgeGate>(Seams, const Journal&)> purge_gate;
   // Hears each second how far a replica is with the load of its state. May be empty.
   std::function<void(const std::string& progress)> on_load;
   // A journal node would end with this process, so a poison transaction does not fail the start.

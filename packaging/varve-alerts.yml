@@ -71,6 +71,8 @@ groups:
   - name: varve-background
     rules:
       - alert: VarveBackgroundWorkFails
+        # The backup fails also when a purge has waited five minutes for it. The purge gives up
+        # after six hours, so this alert fires long before the backup gets a gap.
         # A leading service tells the same, also when nobody scrapes its journal.
         expr: >-
           max by (job, journal, work) (varve_journal_background{state="failing"})

@@ -10,6 +10,8 @@ constexpr std::string_view kScrubFile = "scrub";
 constexpr std::string_view kImageFolder = "images";
 // The heartbeat objects of a replica on file://.
 constexpr std::string_view kHeartbeatFolder = "replicas";
+// The registry of the journal's backups.
+constexpr std::string_view kRegistryFolder = "backups";
 
 }  // namespace
 
@@ -26,7 +28,8 @@ DirectorySurvey survey(const std::vector<std::string>& names) {
       found.slots = true;
     } else if (name == kReserveFile) {
       found.reserve = true;
-    } else if (name == kScrubFile || name == kImageFolder || name == kHeartbeatFolder) {
+    } else if (name == kScrubFile || name == kImageFolder || name == kHeartbeatFolder ||
+               name == kRegistryFolder) {
       continue;
     } else if (name.ends_with(kTemporarySuffix)) {
       found.leftovers.push_back(name);

@@ -5,11 +5,13 @@
 
 #include "base/backoff.h"
 #include "base/check.h"
-#include "base/recurring_failure.h"
+#include "base/flag.h"
 #include "base/result.h"
+#include "base/tasks.h"
 #include "journal/backup/copy/acknowledged_log.h"
 #include "journal/cursor.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/kinds/journal_registry.h"
 #include "journal/member_addresses.h"
 #include "journal/quorum/known_members.h"
 #include "journal/view/stored_view.h"
@@ -21,6 +23,15 @@ namespace {
 // several attempts. An attempt that fails because the journal was purged meanwhile does not count.
 constexpr int kRoundAttempts = 3;
 constexpr std::chrono::nanoseconds kBackupPauseMin = std::chrono::seconds(1);
+// A backup that fails while a purge waits retries sooner than a full journal gives up.
+constexpr std::chrono::nanoseconds kRequestedPauseMax = std::chrono::seconds(5);
+
+BackupEntry blank_entry(const BackupPlan& plan) {
+  const std::string target = to_string(plan.target.store);
+  return {.key = plan.follows ? follower_key(plan.host, target) : std::string(kReplicasBackup),
+          .target = target,
+          .host = plan.host};
+}
 
 // Returns true if any of `hosts` was not in `url` yet.
 bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
@@ -55,12 +66,18 @@ Task<void> RunningBackup::keep(std::function<bool()> wanted) {
   RecurringFailure failure;
   lasts_ = true;
   backup_.set_lasting();
+  std::chrono::nanoseconds due_on_request = due;
+  Tasks watching;
+  watching.add(watch_requests());
   while (true) {
-    set_running(wanted());
+    // A close fences the leader, so the replica that has led completes the backup (R133).
+    set_running(wanted() || request_ == BackupEntry::Request::kClose);
     const std::chrono::nanoseconds now = seams_.clock.now();
     if (!state_.status.running) due = now;
+    if (request_ != BackupEntry::Request::kNone) due = std::min(due, due_on_request);
     if (!state_.status.running || now < due) {
-      co_await seams_.clock.after(now < due ? std::min(shortest, due - now) : shortest);
+      const std::chrono::nanoseconds pause = now < due ? std::min(shortest, due - now) : shortest;
+      co_await seams_.clock.after(pause).exclusiveJoin(requested_.wait());
       continue;
     }
     const Result<void> done = co_await round();
@@ -68,8 +85,48 @@ Task<void> RunningBackup::keep(std::function<bool()> wanted) {
       seams_.log(LogLevel::kWarning, "backup: " + state_.status.last_error);
     if (done && failure.clear()) seams_.log(LogLevel::kInfo, "backup: it is up to date again");
     due = done ? now + plan_.interval : seams_.clock.now() + pauses.next();
+    due_on_request = done ? now : seams_.clock.now() + kRequestedPauseMax;
     if (done) pauses.reset();
   }
+}
+
+// Runs beside the rounds, so that a full journal learns that a long round is under way.
+Task<void> RunningBackup::watch_requests() {
+  while (true) {
+    co_await seams_.clock.after(kBackupPauseMin);
+    if (registration_.get() == nullptr) continue;
+    Task<Result<BackupEntry::Request>> asking =
+        state_.status.running ? registration_->renew(is_in_round_) : registration_->peek();
+    const Result<BackupEntry::Request> request = co_await std::move(asking);
+    request_ = request.value_or(BackupEntry::Request::kNone);
+    if (request_ != BackupEntry::Request::kNone) requested_.raise();
+  }
+}
+
+Task<void> RunningBackup::register_with_journal() {
+  const Result<BackupEntry::Request> renewed = co_await registration_->renew(true);
+  if (!renewed) note_registration(fail(renewed.error()));
+}
+
+Task<void> RunningBackup::report_progress(TxId txid) {
+  const Result<void> reported = co_await registration_->report(backup_.id(), txid);
+  if (txid != TxId()) request_ = BackupEntry::Request::kNone;
+  if (lasts_ || plan_.follows) note_registration(reported);
+}
+
+// The round goes on, because a backup without an entry is better than no backup. The next look at
+// the registry repairs the entry, unless this process may not write there.
+void RunningBackup::note_registration(const Result<void>& done) {
+  unregistered_.clear();
+  if (done) registering_.clear();
+  if (done) return;
+  const ErrorCode code = done.error().code();
+  const bool is_denied = code == ErrorCode::kPermission || code == ErrorCode::kReadOnly;
+  const Error error = done.error().within("the journal's purges may not wait for this backup");
+  if (is_denied) unregistered_ = error.text();
+  if (registering_.note(error))
+    seams_.log(is_denied || code == ErrorCode::kNewerLayout ? LogLevel::kWarning : LogLevel::kInfo,
+               "backup: " + error.text());
 }
 
 void RunningBackup::set_running(bool running) {
@@ -88,6 +145,7 @@ void RunningBackup::tell() const {
 
 Task<Result<void>> RunningBackup::round() {
   set_running(true);
+  const Flag in_round(is_in_round_);
   Result<void> done;
   PurgeRace race;
   for (int attempts = 0; attempts < kRoundAttempts;) {
@@ -103,8 +161,14 @@ Task<Result<void>> RunningBackup::round() {
   }
   CHECK(!done || !backup_.is_damaged());
   if (backup_.is_damaged()) state_.status.txid = TxId();
+  // A repair needs the journal's log, and the backup of another history has nothing of that log.
+  if ((backup_.is_damaged() || ended_with(done, ErrorCode::kExists)) &&
+      registration_.get() != nullptr)
+    co_await report_progress(TxId());
   state_.status.last_error = done ? "" : done.error().text();
   if (!done) ++state_.status.failed;
+  if (done && !unregistered_.empty())
+    state_.status.last_error = "it is up to date, but " + unregistered_;
   if (done && lasts_)
     for (const std::string& problem : backup_.store_problems())
       state_.status.last_error = "it is up to date, but " + problem;
@@ -123,12 +187,26 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   const std::chrono::nanoseconds began = seams_.clock.since_boot();
   const std::uint64_t began_us = seams_.clock.wall_us();
   CO_TRY(co_await open_source());
+  if (registration_.get() == nullptr)
+    registration_ = kj::heap<BackupRegistration>(
+        open_backup_registry(seams_, plan_.journal, source_->namespace_id(), source_->lineage(),
+                             [this] { return members_; }),
+        blank_entry(plan_));
+  if (lasts_) co_await register_with_journal();
   CO_TRY(co_await backup_.open(*source_));
-  if (backup_.take_begun_anew()) state_.status.txid = TxId();
+  // A command with a wrong target has ended by now, and has left no entry.
+  if (!lasts_ && plan_.follows) co_await register_with_journal();
+  if (backup_.take_begun_anew()) {
+    state_.status.txid = TxId();
+    co_await report_progress(TxId());
+  }
   UnheardWork unheard;
   BackupRound round(seams_, *source_, {journal_, plan_.images}, backup_,
                     plan_.watcher != nullptr ? *plan_.watcher : unheard);
   Result<void> copied = co_await round.run();
+  // The round of a journal that has moved fails only after it has copied all frames (B11).
+  const bool has_moved = ended_with(copied, ErrorCode::kRefused) && source_->departure();
+  if (copied || has_moved) co_await report_progress(backup_.end());
   if (copied && shortfall_) {  // the backup is not current, so its age keeps growing (B14)
     if (!ending_) {
       copied = co_await round.add_new_image();
@@ -169,6 +247,8 @@ Task<Result<void>> RunningBackup::open_source() {
   if (!found) co_return fail(found.error());
   source_ = kj::mv(found->source);
   shortfall_ = found->shortfall;
+  if (auto named = member_addresses(encode(source_->configuration())); !named.empty())
+    members_ = std::move(named);
   if (!kind.traits().has_nodes || shortfall_) co_return ok();
   journal_ = plan_.journal;
   add_hosts(journal_, member_addresses(encode(source_->configuration())));

@@ -2,7 +2,9 @@
 // opens the journal and the StoredBackup, runs a BackupRound, records its end in the backup, copies
 // the newest image, and removes old history. A round is retried when it has raced with a purge or
 // another process, or has found corruption to repair. The journal is read without a lock, so no
-// commit waits for the backup. The rules, B1 to B16, are in docs/internals/backup-protocol.md.
+// commit waits for the backup. A purge does wait: the backup reports its progress to the journal's
+// registry, and makes a round when the registry asks for one. The rules are in
+// docs/internals/backup-protocol.md.
 //
 // Threads: the event loop's. One round at a time, which may be dropped at any step. Several
 //          processes may work on one backup.
@@ -12,7 +14,11 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "base/recurring_failure.h"
+#include "base/signal.h"
+#include "journal/backup/backup_registration.h"
 #include "journal/backup/move/journal_ends.h"
 #include "journal/backup/stored_backup.h"
 #include "varve/engine.h"
@@ -28,6 +34,8 @@ struct BackupPlan {
   std::uint32_t images_kept = 1;
   std::optional<std::chrono::seconds> history;
   WorkWatcher* watcher = nullptr;  // is told the progress of each copy
+  std::string host{};              // of a command; empty for the backup of the replicas
+  bool follows = false;            // the command goes on after its first round
 };
 
 struct BackupState {
@@ -50,7 +58,8 @@ class RunningBackup {
   Task<Result<void>> round();
   // A round that copies only what a restore needs, and removes nothing.
   Task<Result<void>> last_round();
-  // Makes one round per interval while `wanted` returns true, and logs failures. Never resolves.
+  // Makes one round per interval, and one for each request, while `wanted` returns true. Logs
+  // failures. Never resolves.
   Task<void> keep(std::function<bool()> wanted);
 
   Status::Backup status() const { return state_.at(seams_.clock.since_boot()); }
@@ -59,6 +68,10 @@ class RunningBackup {
   Task<Result<void>> copy_and_tidy();
   Task<Result<void>> open_source();
   Task<bool> recall_members(bool from_backup);
+  Task<void> watch_requests();
+  Task<void> register_with_journal();
+  Task<void> report_progress(TxId txid);
+  void note_registration(const Result<void>& done);
   void set_running(bool running);
   void tell() const;
 
@@ -72,6 +85,13 @@ class RunningBackup {
   kj::Own<JournalSource> source_;   // null: the next attempt opens the journal
   std::optional<Error> shortfall_;  // of source_
   StoredBackup backup_;
+  std::vector<std::string> members_;          // of the journal, as the last source has named them
+  kj::Own<BackupRegistration> registration_;  // null until the journal has answered once
+  RecurringFailure registering_;
+  std::string unregistered_;  // why no purge waits for this backup, if that will not pass
+  BackupEntry::Request request_ = BackupEntry::Request::kNone;
+  bool is_in_round_ = false;
+  Signal requested_;
 };
 
 }  // namespace varve

@@ -52,6 +52,8 @@ class StoredBackup final : public BackupLayout {
   bool is_damaged() const { return damaged_; }
   // True once after open() has found that the backup of the last round has vanished.
   bool take_begun_anew() { return std::exchange(has_begun_anew_, false); }
+  // Of the backup that was opened last; nil: none was.
+  Uuid id() const { return backup_id_; }
   // Precondition: the backup is open.
   TxId end() const { return intake_->log().end().txid; }
   std::vector<std::string> store_problems();

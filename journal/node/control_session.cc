@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -47,6 +48,17 @@ Task<wire::Answer> segments_of(JournalCopy& copy) {
   if (schema && *schema && !log->needs_segment())
     segments.growing = wire::GrowingSegment{log->segment_space(), **schema};
   co_return wire::Answer(std::move(segments));
+}
+
+// `journal close` writes to the target of the replicas' entry, so a reader may not change that
+// entry.
+Task<wire::Answer> exchange_backups(CopyRegistry& registry, std::string text, bool is_only_reader) {
+  std::optional<BackupEntries> news = decode_backup_entries(text);
+  if (!news) co_return refused(ErrorCode::kDamaged, "the list of backups is corrupt");
+  if (is_only_reader)
+    std::erase_if(*news, [](const BackupEntry& entry) { return entry.key == kReplicasBackup; });
+  const Result<BackupEntries> all = co_await registry.exchange(*news);
+  co_return all ? wire::Answer(encode_backup_entries(*all)) : refused(all.error());
 }
 
 void withhold(std::string& text) {
@@ -169,6 +181,9 @@ Task<wire::Answer> ControlSession::answer(wire::Request request) {
     co_return wire::Answer(wire::Done{});
   }
   if (std::holds_alternative<wire::SegmentsRequest>(request)) co_return co_await segments_of(copy);
+  if (const auto* news = std::get_if<wire::BackupsRequest>(&request))
+    co_return co_await exchange_backups(journal->backups(), news->entries,
+                                        !rights_.write && !rights_.admin);
   if (const auto* wanted = std::get_if<wire::OutcomeRequest>(&request)) {
     if (copy.removed()) co_return refused(copy.removal());
     const std::shared_ptr<LocalLog> log = copy.log();

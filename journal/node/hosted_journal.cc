@@ -137,6 +137,7 @@ Task<Result<void>> HostedJournal::close() {
   repair_ = nullptr;
   images_ = nullptr;
   scrub_ = nullptr;
+  backups_ = nullptr;
   // The node has reported known damage already, and nobody needs a copy that the journal has left.
   const JournalCopyStatus known = copy_->status();
   const bool seems_whole =

@@ -19,6 +19,7 @@
 #include "journal/node/lease/reign_history.h"
 #include "journal/node/lease/replica_table.h"
 #include "journal/node/lease/writer_lease.h"
+#include "journal/node/upkeep/copy_registry.h"
 #include "journal/node/upkeep/copy_repair.h"
 #include "journal/node/upkeep/copy_scrub.h"
 #include "journal/node/upkeep/image_keeper.h"
@@ -65,7 +66,8 @@ class HostedJournal {
                 ImageKeeperOptions images)
       : seams_(seams),
         copy_(kj::mv(copy)),
-        images_(kj::heap<ImageKeeper>(seams, *copy_, images)),
+        backups_(kj::heap<CopyRegistry>(seams, copy_->directory())),
+        images_(kj::heap<ImageKeeper>(seams, *copy_, *backups_, images)),
         repair_(kj::heap<CopyRepair>(seams, *copy_, repair)),
         scrub_(kj::heap<CopyScrub>(seams, *copy_, repair)),
         history_(seams.clock, [this](const std::string& line) { log_term(line); }),
@@ -83,6 +85,7 @@ class HostedJournal {
   JournalCopy& copy() { return *copy_; }
   const JournalCopy& copy() const { return *copy_; }
   ImageKeeper& images() { return *images_; }
+  CopyRegistry& backups() { return *backups_; }
   // A writer has connected, and `configuration` is the newest that it knows.
   void hear_of_members(const std::string& configuration);
 
@@ -134,6 +137,7 @@ class HostedJournal {
 
   Seams seams_;
   kj::Own<JournalCopy> copy_;
+  kj::Own<CopyRegistry> backups_;
   kj::Own<ImageKeeper> images_;  // destroyed before the copy, as are the next two
   kj::Own<CopyRepair> repair_;
   kj::Own<CopyScrub> scrub_;

@@ -42,6 +42,7 @@ struct NeedOf {
     return request.room_bytes == 0 ? Need() : Need{&PeerRights::write, "write"};
   }
   Need operator()(const wire::ReplicasRequest&) const { return {}; }
+  Need operator()(const wire::BackupsRequest&) const { return {&PeerRights::read, "read"}; }
   Need operator()(const wire::TransferRequest&) const {
     return {&PeerRights::admin, "name another active replica"};
   }
@@ -83,6 +84,9 @@ std::optional<wire::Refusal> objection(const PeerRights& rights, const wire::Ope
 
 std::optional<wire::Refusal> objection(const PeerRights& rights, const wire::Request& request) {
   if (rights.write && wire::asks_for_test_record(request)) return std::nullopt;
+  // A writer needs the backups' entries for a purge, and an operator for a close.
+  if ((rights.write || rights.admin) && std::holds_alternative<wire::BackupsRequest>(request))
+    return std::nullopt;
   return refusal_without(rights, std::visit(NeedOf(), request), "");
 }
 

@@ -46,6 +46,7 @@ StoredWriter::StoredWriter(StoredLog& log, StoredAudit& audit, std::shared_ptr<S
       hold_(clock_, log.version().lease, holds_at_once, [this] { return log_.look(epoch_); }),
       framer_(clock_, {epoch, log.version().namespace_id, log.version().lineage}, options.roll,
               options.segment_bytes),
+      purge_gate_(log.seams(), registry_in_store(log.seams(), log.objects().store())),
       next_commit_(clock_.now()) {}
 
 // --- Taking over ---
@@ -312,7 +313,8 @@ Task<void> StoredWriter::make_room() {
   if (!committing_) commits_.add(commit_pending());
   if (log_.objects().has_archive()) co_return;
   if (committing_) co_await idle_.wait();
-  const Result<void> purged = co_await keeper_->purge(committed_.txid);
+  const TxId limit = co_await purge_gate_.limit(committed_.txid, true);
+  const Result<void> purged = co_await keeper_->purge(limit);
   if (purged) purging_.clear();
   if (!purged) co_await pause_after(purged.error().within("purging the log"), purging_);
 }

@@ -21,6 +21,7 @@
 #include "editlog/format/control.h"
 #include "journal/framer.h"
 #include "journal/journal.h"
+#include "journal/purge_gate.h"
 #include "journal/stored/looking_hold.h"
 #include "journal/stored/stored_audit.h"
 #include "journal/stored/stored_keeper.h"
@@ -98,6 +99,7 @@ class StoredWriter final : public JournalWriter {
   const Epoch epoch_;
   LookingHold hold_;
   Framer framer_;
+  PurgeGate purge_gate_;
   SegmentStart segment_start_;
   LogPosition inherited_;
   LogPosition committed_;

@@ -303,6 +303,7 @@ std::string encode(const Request& request) {
                      out.setOfNode(replicas.of_node);
                    },
                    [&](const TransferRequest& transfer) { out.setTransfer(text_of(transfer.to)); },
+                   [&](const BackupsRequest& backups) { out.setBackups(text_of(backups.entries)); },
                    [&](const ReplicaOrder& order) {
                      if (order.kind == ReplicaOrder::Kind::kCheckpoint) return out.setCheckpoint();
                      out.setFinalize(order.force);
@@ -354,6 +355,8 @@ Result<Request> decode_request(Bytes bytes) {
             return Request(ReplicasRequest{in.getOfClient(), in.getOfNode()});
           case schema::Request::TRANSFER:
             return Request(TransferRequest{get(in.getTransfer())});
+          case schema::Request::BACKUPS:
+            return Request(BackupsRequest{get(in.getBackups())});
           case schema::Request::CHECKPOINT:
             return Request(ReplicaOrder{ReplicaOrder::Kind::kCheckpoint});
           case schema::Request::FINALIZE:

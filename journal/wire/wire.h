@@ -343,9 +343,14 @@ struct ReplicaOrder {
   Kind kind = Kind::kCheckpoint;
   bool force = false;  // finalize: also over replicas and nodes that are away
 };
-using Request = std::variant<StateRequest, PromiseRequest, FormatRequest, PurgeRequest,
-                             SegmentsRequest, StatusRequest, ChangeRequest, OutcomeRequest,
-                             ImagesRequest, ReplicasRequest, TransferRequest, ReplicaOrder>;
+// The node merges these entries into its registry of backups, and answers with all of its entries.
+struct BackupsRequest {
+  std::string entries;  // see journal/backup_registry.h
+};
+using Request =
+    std::variant<StateRequest, PromiseRequest, FormatRequest, PurgeRequest, SegmentsRequest,
+                 StatusRequest, ChangeRequest, OutcomeRequest, ImagesRequest, ReplicasRequest,
+                 TransferRequest, ReplicaOrder, BackupsRequest>;
 
 inline bool asks_for_test_record(const Request& request) {
   const auto* change = std::get_if<ChangeRequest>(&request);

@@ -19,6 +19,7 @@
 #include "editlog/format/log_level.h"
 #include "editlog/format/repeat_finder.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/purged_start.h"
 #include "library/api/options.h"
 
 namespace varve {
@@ -200,6 +201,8 @@ Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds pati
     ASSIGN_OR_RETURN(frames_, loop_->ask<std::vector<FrameView>>([this, until] {
       return kj::Promise<Result<std::vector<FrameView>>>(ahead_->take(until));
     }));
+    if (!place_ && !frames_.empty())
+      TRY(level_ = check_first_is_kept(options_.from, frames_.front().header->first()));
     for (const FrameView& frame : frames_) TRY(level_ = check_level(*frame.header, frame.body));
     std::vector<LogEntry> entries = entries_of(frames_);
     if (!entries.empty() || !skipped_.empty() || frames_.empty()) return entries;

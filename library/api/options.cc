@@ -12,8 +12,11 @@
 #include "base/real/memory_facts.h"
 #include "base/result.h"
 #include "journal/background_work.h"
+#include "journal/backup/move/journal_ends.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_folders.h"
+#include "journal/kinds/journal_registry.h"
+#include "journal/member_addresses.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/writer_name.h"
 #include "library/config/option_table.h"
@@ -97,11 +100,14 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
   config.checkpoint = checkpoint_policy(o);
   config.image_chunk_bytes = o.image_chunk_bytes;
   config.skip = o.skip_transaction;
-  if (!o.backup.empty() && backup)
-    config.backup_lacks = [backup](TxId txid) {
-      const Status::Backup now = backup();
-      return now.last_error.empty() && now.txid < txid;
-    };
+  const Result<JournalUrl> target = parse_backup_address(o.backup);
+  config.purge_gate = [url, own = target ? to_string(target->store) : ""](Seams seams,
+                                                                          const Journal& journal) {
+    const auto members = [&journal] { return member_addresses(journal.configuration()); };
+    return kj::heap<PurgeGate>(
+        seams, open_backup_registry(seams, url, journal.namespace_id(), journal.lineage(), members),
+        own);
+  };
   if (!o.backup.empty())
     config.backup = [backup = std::move(backup), interval = o.backup_interval] {
       const Status::Backup now = backup ? backup() : Status::Backup();

@@ -3,10 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "checkpointer/checkpoint_pace.h"
 #include "checkpointer/log_growth.h"
 #include "fsimage/give_way.h"
 #include "fsimage/image_names.h"
+#include "store/store_address.h"
 #include "tests/checkpointer/fake_journal.h"
 #include "tests/support/sim/sim_world.h"
 
@@ -294,22 +297,118 @@ TEST_F(FullJournal, R97_makes_one_checkpoint_by_itself) {
   EXPECT_EQ(saves_, 1) << "no further segment is finished";
 }
 
-TEST_F(FullJournal, R97_keeps_its_log_until_the_backup_has_copied_that_log) {
-  fill();
-  TxId copied;
-  checkpointer_->wait_for_backup([&copied](TxId txid) { return copied < txid; });
-  world_.run_for(seconds(60));
-  EXPECT_EQ(saves_, 0);
-  copied = TxId{1000};
+// The test plays a backup in another process, which has txid 500.
+class BackedUpJournal : public FullJournal {
+ protected:
+  BackedUpJournal() {
+    policy_.images_kept = 1;
+    world_.disk().add_directory("/journal");
+    world_.disk().write_all("/journal/VERSION", {});
+    EXPECT_TRUE(
+        world_.wait(registry_->update({.key = key_, .target = "zk://z/b", .txid = TxId{500}})));
+    begin_term();
+    apply(1000);
+  }
+  ~BackedUpJournal() noexcept override {}
+
+  kj::Own<BackupRegistry> open() {
+    return registry_in_store(world_.seams(), directory_address("/journal"));
+  }
+  void begin_term(const std::string& own_backup = "") {
+    start();
+    checkpointer_->wait_for_backups(kj::heap<PurgeGate>(world_.seams(), open(), own_backup));
+  }
+  void checkpoint() { EXPECT_TRUE(world_.wait(checkpointer_->run())); }
+  BackupEntry entry() { return world_.wait(registry_->find(key_)).value().value_or(BackupEntry()); }
+  void report(std::uint64_t txid, bool is_copying = false) {
+    BackupEntry changed = entry();
+    changed.txid = TxId{txid};
+    changed.is_copying = is_copying;
+    EXPECT_TRUE(world_.wait(registry_->update(changed)));
+  }
+  std::uint64_t purged() const {
+    return journal_.purges.empty() ? 0 : std::ranges::max(journal_.purges);
+  }
+
+  const std::string key_ = follower_key("far", "zk://z/b");
+  kj::Own<BackupRegistry> registry_ = open();
+};
+
+TEST_F(BackedUpJournal, R131_asks_for_a_round_and_purges_the_rest_after_that_round) {
+  checkpoint();
+  EXPECT_EQ(purged(), 500U);
+  EXPECT_EQ(entry().request, BackupEntry::Request::kPurge);
+  report(1000);
   world_.run_for(seconds(5));
+  EXPECT_EQ(purged(), 1000U);
   EXPECT_EQ(saves_, 1);
 }
 
-TEST_F(FullJournal, R97_does_not_wait_long_for_a_backup) {
-  fill();
-  checkpointer_->wait_for_backup([](TxId) { return true; });
-  world_.run_for(seconds(100));
-  EXPECT_EQ(saves_, 1);
+TEST_F(BackedUpJournal, R131_waits_for_the_own_backup_before_its_first_round) {
+  report(1000);
+  begin_term("file:///backup");
+  checkpoint();
+  EXPECT_EQ(purged(), 0U);
+}
+
+TEST_F(BackedUpJournal, R131_raises_the_alarm_long_before_it_gives_a_backup_up) {
+  checkpoint();
+  world_.run_for(kBackupWaitAlarm - seconds(30));
+  EXPECT_EQ(checkpointer_->backup_problem(), "");
+  world_.run_for(seconds(60));
+  EXPECT_THAT(checkpointer_->backup_problem(), ::testing::HasSubstr("zk://z/b stays at txid 500"));
+  world_.run_for(kBackupWaitMax - 2 * kBackupWaitAlarm);
+  EXPECT_EQ(purged(), 500U);
+  world_.run_for(2 * kBackupWaitAlarm);
+  EXPECT_EQ(purged(), 1000U);
+  EXPECT_THAT(checkpointer_->backup_problem(), ::testing::HasSubstr("may get a gap"));
+  report(1000);
+  world_.run_for(seconds(30));
+  EXPECT_EQ(checkpointer_->backup_problem(), "");
+}
+
+TEST_F(BackedUpJournal, R131_counts_the_wait_across_terms) {
+  for (int term = 0; term < 4; ++term) {
+    EXPECT_LE(purged(), 500U);
+    begin_term();
+    apply(1);
+    checkpoint();
+    world_.run_for(kBackupWaitMax / 4 + kBackupWaitAlarm);
+  }
+  EXPECT_EQ(purged(), 1004U);
+}
+
+TEST_F(BackedUpJournal, R131_keeps_the_whole_log_for_a_corrupt_entry) {
+  world_.disk().flip_bits("/journal/backups/" + key_, 40);
+  checkpoint();
+  EXPECT_EQ(purged(), 0U);
+}
+
+TEST_F(BackedUpJournal, R132_gives_a_working_backup_its_round_before_a_full_log_goes) {
+  world_.disk().set_capacity(1);  // the request and its answer need no new block
+  journal_.full = true;
+  world_.run_for(seconds(6));
+  ASSERT_EQ(entry().request, BackupEntry::Request::kPurge);
+  report(500, true);
+  world_.run_for(seconds(60));
+  EXPECT_EQ(saves_, 0);
+  report(1000);
+  world_.disk().set_capacity(std::nullopt);
+  world_.run_for(seconds(5));
+  EXPECT_EQ(purged(), 1000U);
+}
+
+TEST_F(BackedUpJournal, R132_does_not_refuse_writes_for_long_because_of_a_silent_backup) {
+  journal_.full = true;
+  world_.run_for(kBackupAnswerMax + seconds(10));
+  EXPECT_EQ(purged(), 1000U);
+}
+
+TEST_F(BackedUpJournal, R132_does_not_wait_for_ever_for_a_round_that_has_begun) {
+  report(500, true);
+  journal_.full = true;
+  world_.run_for(kBackupWaitMaxWhenFull + seconds(10));
+  EXPECT_EQ(purged(), 1000U);
 }
 
 TEST_F(FullJournal, R97_makes_the_next_one_for_a_new_segment_of_a_new_state) {

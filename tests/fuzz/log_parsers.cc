@@ -10,6 +10,7 @@
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
+#include "journal/backup_registry.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "journal/node/copy/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
@@ -119,6 +120,13 @@ bool parse_backup_note(const std::string& text) {
   return true;
 }
 
+bool parse_backup_entries(const std::string& text) {
+  const std::optional<BackupEntries> entries = decode_backup_entries(text);
+  if (!entries || entries->empty()) return false;
+  CHECK(decode_backup_entries(encode_backup_entries(*entries)) == entries, "they can be encoded");
+  return true;
+}
+
 }  // namespace
 
 bool run_frame(Bytes input) {
@@ -141,7 +149,7 @@ bool run_stored(Bytes input) {
   const auto parse = [](const std::string& text) {
     return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text) ||
            decode_note(as_bytes(text)) || decode_wish(as_bytes(text)) ||
-           decode_pause(as_bytes(text)) || parse_backup_note(text);
+           decode_pause(as_bytes(text)) || parse_backup_note(text) || parse_backup_entries(text);
   };
   const std::string text(as_text(input));
   parse(seal_lines(text.substr(0, text.rfind("digest "))));

@@ -75,7 +75,8 @@ void add_file(const fs::path& path, Seeds& seeds) {
   const std::string name = path.filename();
   const std::string bytes = testing::read_file(path);
   if (bytes.starts_with("varve head\n") || bytes.starts_with("varve stored journal\n") ||
-      name == "BACKUP" || path.parent_path().filename() == "notes")
+      bytes.starts_with("varve backup entry ") || name == "BACKUP" ||
+      path.parent_path().filename() == "notes")
     return seeds["stored"].push_back(bytes);
   if (name.starts_with("edits_")) add_segment(bytes, seeds);
   if (name.starts_with("fsimage_")) add_image(bytes, seeds);

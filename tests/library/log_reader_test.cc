@@ -113,6 +113,33 @@ TEST_P(LogReaderTest, leaves_out_what_is_not_wanted) {
   EXPECT_EQ(read_, std::vector<std::string>{written_.back()});
 }
 
+TEST_P(LogReaderTest, fails_when_its_first_txid_is_purged) {
+  LedgerMachine state;
+  Options options;
+  options.journal = journal_;
+  options.create_if_missing = true;
+  options.image_directory = directory_.path("images");
+  options.segment_transactions_max = 2;
+  options.extra_transactions_kept = 0;
+  const auto engine = Engine::open(options, state).value();
+  std::vector<TxId> txids;
+  for (int i = 0; i < 8; ++i) {
+    txids.push_back(engine->submit(as_bytes("one")).get().value().txid);
+    ASSERT_TRUE(engine->checkpoint());
+  }
+  ASSERT_TRUE(engine->close());
+  const auto late = open("", txids.front());
+  ASSERT_NE(late, nullptr);
+  for (int call = 0; call < 2; ++call) {
+    const auto entries = late->next(seconds(10));
+    ASSERT_FALSE(entries);
+    EXPECT_EQ(entries.error().code(), ErrorCode::kNotFound);
+    EXPECT_THAT(entries.error().text(), HasSubstr("are purged"));
+  }
+  read(*open("", txids.back()), 1);
+  EXPECT_TRUE(open()->next(seconds(10))) << "without `from`, any start will do";
+}
+
 TEST_P(LogReaderTest, R89_gives_a_repeat_once_and_tells_of_a_skip) {
   LedgerMachine state;
   state.poison = "poison";

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "base/uuid.h"
+#include "journal/backup/backup_completion.h"
 #include "journal/backup/move/journal_closing.h"
 #include "journal/backup/move/journal_removal.h"
 
@@ -32,9 +33,11 @@ class CloseRun {
     if (options_.remove) co_return co_await close_and_remove(*before);
     if (options_.dry_run) {
       print_state(*before);
+      CO_TRY(co_await print_backups(*before));
       co_return is_ended(*before) && before->unreached().empty() ? ok() : dry_run();
     }
     CO_ASSIGN_OR_RETURN(const JournalEnding ending, co_await close(*before));
+    CO_TRY(co_await complete(ending));
     const std::vector<std::string> unreached = ending.unreached();
     if (unreached.empty()) co_return ok();
     co_return fail(ErrorCode::kIo,
@@ -88,6 +91,39 @@ class CloseRun {
     co_return ending;
   }
 
+  // The backups of a journal that has moved belong to its new location.
+  Task<Result<void>> print_backups(JournalEnding ending) {
+    if (!ending.moved.empty()) co_return ok();
+    CO_ASSIGN_OR_RETURN(const BackupEntries backups,
+                        co_await list_backups(console_.seams(), url_, ending));
+    for (const BackupEntry& backup : backups)
+      print("complete", fmt::format("{}, which has txid {}", title_of(backup), backup.txid.value));
+    co_return ok();
+  }
+
+  // Fails while a backup lacks a transaction (R133).
+  Task<Result<void>> complete(JournalEnding ending) {
+    if (!ending.moved.empty()) co_return ok();
+    CO_ASSIGN_OR_RETURN(
+        const BackupEntries backups,
+        co_await complete_backups(console_.seams(), url_, ending, options_.host, console_));
+    std::vector<std::string> lacks;
+    for (const BackupEntry& backup : backups) {
+      if (backup.txid >= ending.last)
+        console_.step(title_of(backup) + " is complete");
+      else
+        lacks.push_back(fmt::format(
+            "{0} lacks txids {1} to {2}: run `varve backup {3} {4}` where that target is, or drop "
+            "the backup with `varve backup --forget {3} {4}`",
+            title_of(backup), backup.txid.next().value, ending.last.value, options_.journal,
+            target_of(backup)));
+    }
+    if (lacks.empty()) co_return ok();
+    co_return fail(ErrorCode::kRefused,
+                   fmt::format("the journal is closed, but {}; then run this command again",
+                               fmt::join(lacks, "; ")));
+  }
+
   Result<void> confirm() {
     if (options_.dry_run) return dry_run();
     if (options_.yes) return ok();
@@ -100,6 +136,7 @@ class CloseRun {
     const Seams seams = console_.seams();
     CO_ASSIGN_OR_RETURN(const RemovalPlan plan, co_await plan_removal(seams, url_, before));
     print_state(before);
+    CO_TRY(co_await print_backups(before));
     for (const std::string& line : plan.removed) print("remove", line);
     for (const std::string& line : plan.kept) print("keep", line);
     print("keep", "the image directories of the replicas, and all backups");
@@ -114,6 +151,8 @@ class CloseRun {
       co_return fail(ErrorCode::kRefused,
                      "nothing was changed: the plan was for another journal at this address");
     CO_ASSIGN_OR_RETURN(const JournalEnding ending, co_await close(now));
+    const Result<void> completed = co_await complete(ending);
+    if (!completed) co_return fail(completed.error().within("nothing was removed"));
     CO_ASSIGN_OR_RETURN(const std::vector<std::string> left,
                         co_await remove_journal(seams, url_, ending, console_));
     if (!left.empty())

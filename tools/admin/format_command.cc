@@ -5,6 +5,7 @@
 #include "base/uuid.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/backup/backup_completion.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "tools/admin/commands.h"
@@ -54,14 +55,17 @@ Task<Result<void>> move_existing(JournalConsole& console) {
     if (!folder) console.note(folder.error().within("--images names no folder").text());
   }
   CO_ASSIGN_OR_RETURN(const Transferred moved,
-                      co_await move_journal(console.seams(), std::move(from), std::move(to),
-                                            std::move(options), console));
+                      co_await move_journal(console.seams(), from, to, options, console));
+  const Result<void> handed =
+      co_await hand_over_backups(console.seams(), from, to, options, console);
   console.step(moved.moved_before
                    ? std::string("the journal was moved there before: there is nothing to do")
                    : fmt::format("moved: namespace {}, txids {} to {}", to_hex(moved.namespace_id),
                                  moved.first.value, moved.end.txid.value));
   print_steps_after_move(console, console.asked().source, console.asked().journal);
-  co_return ok();
+  if (handed) co_return ok();
+  co_return fail(handed.error().within(
+      "the journal has moved, but its purges may not wait for its backups: run the command again"));
 }
 
 }  // namespace

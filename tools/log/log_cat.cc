@@ -10,6 +10,7 @@
 #include "tools/log/commands.h"
 #include "tools/log/wanted_frames.h"
 #include "tools/view/frame_printer.h"
+#include "tools/view/kept_start.h"
 #include "tools/view/progress.h"
 #include "tools/view/segment_tail.h"
 #include "tools/view/segment_view.h"
@@ -179,6 +180,8 @@ Task<Result<void>> cat(Viewer& viewer, FramePrinter& frames, std::string path) {
 }  // namespace
 
 Task<void> log_cat(Viewer& viewer) {
+  const Result<void> kept = co_await check_from_is_kept(viewer.seams(), viewer.options());
+  if (!kept) co_return viewer.problem(kept.error());
   FramePrinter frames(viewer.options(), viewer.out());
   for (const std::string& path : viewer.options().paths) {
     const Result<void> done = co_await cat(viewer, frames, path);

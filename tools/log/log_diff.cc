@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "tools/log/commands.h"
 #include "tools/view/frame_printer.h"
+#include "tools/view/kept_start.h"
 #include "tools/view/log_walk.h"
 #include "tools/view/progress.h"
 
@@ -164,6 +165,7 @@ Task<Result<void>> LogComparison::show(LogWalk& log, std::optional<FrameView> fr
 }
 
 Task<Result<void>> diff_logs(Viewer& viewer, std::string a_path, std::string b_path) {
+  CO_TRY(co_await check_from_is_kept(viewer.seams(), viewer.options()));
   CO_ASSIGN_OR_RETURN(auto a, co_await LogWalk::open(viewer.seams(), std::move(a_path)));
   CO_ASSIGN_OR_RETURN(auto b, co_await LogWalk::open(viewer.seams(), std::move(b_path)));
   LogComparison comparison(viewer, *a, *b);

@@ -1,10 +1,10 @@
-#include <fmt/format.h>
-
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "journal/purged_start.h"
 #include "tools/log/commands.h"
 #include "tools/view/frame_printer.h"
+#include "tools/view/kept_start.h"
 #include "tools/view/log_walk.h"
 
 namespace varve {
@@ -15,9 +15,6 @@ namespace {
 ViewOptions range_to_follow(Viewer& viewer, std::optional<TxId> from, const JournalStatus& status) {
   ViewOptions options = viewer.options();
   options.from = from.value_or(status.last.next());
-  if (options.from < status.first && options.from.value > 0)
-    viewer.note(fmt::format("txids {} to {} are purged; the journal begins at txid {}",
-                            options.from.value, status.first.value - 1, status.first.value));
   return options;
 }
 
@@ -43,6 +40,7 @@ bool may_pass(const Error& error) {
 Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower,
                                std::optional<TxId> from) {
   const ViewOptions options = range_to_follow(viewer, from, follower.status);
+  CO_TRY(check_first_is_kept(options.from, follower.status.first));
   FramePrinter printer(options, viewer.out());
   bool away = false;
   while (!viewer.done()) {
@@ -71,6 +69,9 @@ Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<T
     CO_ASSIGN_OR_RETURN(const auto log, co_await LogWalk::open(viewer.seams(), url.path));
     url.path = log->found().home;
   }
+  ViewOptions range = viewer.options();
+  range.paths = {place};
+  if (range.from_wall_us) CO_TRY(co_await check_from_is_kept(viewer.seams(), range));
   const FollowFrom start{.txid = from, .also_uncommitted = true};
   CO_ASSIGN_OR_RETURN(JournalFollower follower,
                       co_await kind_of(url).follow(viewer.seams(), url, start));

@@ -1,6 +1,7 @@
 #include "tools/log/wanted_frames.h"
 
 #include "base/result.h"
+#include "tools/view/kept_start.h"
 #include "tools/view/progress.h"
 
 namespace varve {
@@ -14,6 +15,7 @@ Task<Result<kj::Own<LogWalk>>> open_walk(Viewer& viewer, std::string place) {
 
 Task<Result<void>> each_wanted_frame(Viewer& viewer, LogWalk& log,
                                      std::function<Result<void>(const FrameView&)> use) {
+  CO_TRY(co_await check_from_is_kept(viewer.seams(), viewer.options()));
   log.seek(viewer.options().from);
   Progress progress(viewer, log.path(), log.bytes_ahead());
   std::uint64_t bytes = 0;

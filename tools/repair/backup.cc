@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/backup/backup_completion.h"
 #include "journal/backup/copy/image_search.h"
 #include "journal/backup/running_backup.h"
 #include "journal/health/prometheus_writer.h"
@@ -98,6 +99,8 @@ Task<Result<void>> back_up_to(JournalConsole& console, JournalUrl journal, Journ
   BackupPlan plan{
       journal,         options.images, to, options.interval, options.images_kept.value_or(0),
       options.history, &console};
+  plan.host = options.host;
+  plan.follows = options.follow;
   if (kind_of(to).traits().has_files) {
     CO_ASSIGN_OR_RETURN(plan.target, parse_backup_address(to.path));
   }
@@ -117,6 +120,20 @@ Task<Result<void>> back_up_to(JournalConsole& console, JournalUrl journal, Journ
   co_return co_await kj::mv(work);
 }
 
+Task<Result<void>> forget_as_asked(JournalConsole& console, JournalUrl journal, JournalUrl to,
+                                   std::string name) {
+  if (kind_of(journal).traits().has_files) {
+    CO_ASSIGN_OR_RETURN(const auto found, co_await find_folders(console.seams().disk, journal, ""));
+    journal = found.url();
+  }
+  const std::string target = kind_of(to).traits().has_files ? to.path : name;
+  CO_TRY(co_await forget_backup(console.seams(), journal, target));
+  console.step(fmt::format(
+      "the journal waits for {} no more, unless a process continues that backup; its files stay",
+      name));
+  co_return ok();
+}
+
 }  // namespace
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options) {
@@ -129,6 +146,7 @@ Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions option
   if (traits.has_nodes || traits.has_files != traits.own_directory)
     co_return fail(ErrorCode::kInvalidArgument,
                    options.directory + " is not a directory, nor a store");
+  if (options.forget) co_return co_await forget_as_asked(console, url, to, options.directory);
   if (!options.images.empty()) {
     const auto folder = co_await disk.open_directory(options.images);
     if (!folder) console.note(folder.error().within("--images names no folder").text());

@@ -28,6 +28,8 @@ struct BackupOptions {
   // See backup_verify.h. Without `directory`, `place` names the backup.
   bool verify = false;
   std::optional<std::chrono::seconds> history;  // like images_kept
+  bool forget = false;  // the journal drops the backup from its registry, and nothing is copied
+  std::string host{};   // of this process
 };
 
 Task<Result<void>> back_up_journal(JournalConsole& console, BackupOptions options);

@@ -164,6 +164,7 @@ void add_backup(CLI::App& app, Command& chosen) {
   add_image_folder(command, line.options.images,
                    "the journal's images, if they are not on its nodes or in \"images\" beside it");
   BackupOptions& options = line.options;
+  options.host = host_name();
   CLI::Option* follow = command.add_flag(
       "--follow", options.follow,
       "do not end: add what is new in each interval, and try again after failures");
@@ -203,6 +204,12 @@ void add_backup(CLI::App& app, Command& chosen) {
           "keep the backup's age in this file, in the text format of Prometheus")
       ->needs(follow)
       ->type_name("FILE");
+  CLI::Option* forget =
+      command
+          .add_flag("--forget", options.forget,
+                    "copy nothing: tell the journal that the continuous backup in DIR is retired, "
+                    "so that no purge waits for it")
+          ->excludes(follow, images_kept, history);
   const auto verify = [&options, directory] {
     options.verify = true;
     directory->required(false);
@@ -211,7 +218,7 @@ void add_backup(CLI::App& app, Command& chosen) {
       .add_flag_callback("--verify", verify,
                          "copy nothing: rehearse a restore of DIR, and print the spans of time "
                          "that it can reach; JOURNAL may be left out")
-      ->excludes(follow, images_kept, history);
+      ->excludes(follow, images_kept, history, forget);
   add_tls_options(command, line.console);
 }
 

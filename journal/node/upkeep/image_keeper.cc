@@ -27,11 +27,13 @@ bool is_broken_connection(const Error& error) {
 
 }  // namespace
 
-ImageKeeper::ImageKeeper(Seams seams, JournalCopy& copy, ImageKeeperOptions options)
+ImageKeeper::ImageKeeper(Seams seams, JournalCopy& copy, BackupRegistry& backups,
+                         ImageKeeperOptions options)
     : seams_(seams),
       copy_(copy),
       options_(options),
       failed_fetches_(seams.clock, options.retry),
+      purge_gate_(seams, kj::Own<BackupRegistry>(&backups, kj::NullDisposer::instance)),
       woken_(lacks_image()) {
   tasks_.add(look_again_and_again());
 }
@@ -125,7 +127,8 @@ Task<Result<void>> ImageKeeper::take_if_newer(std::string address, wire::HeldIma
   if (const JournalCopyStatus status = copy_.status(); status.is_full || !status.refusal.empty()) {
     co_await end_contests_below(image.position.txid);
     CO_TRY(co_await copy_.images().keep_only_newest(copy_.log()->start().position.txid));
-    CO_TRY(co_await copy_.damage().purge(TxId(), mine));
+    const TxId limit = co_await purge_gate_.limit(mine, true);
+    CO_TRY(co_await copy_.damage().purge(TxId(), limit));
   }
   // Before it travels.
   CO_TRY(co_await check_place_of_image(copy_.log(), image.position));

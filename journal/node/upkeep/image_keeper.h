@@ -21,6 +21,7 @@
 #include "journal/journal_identity.h"
 #include "journal/node/copy/journal_copy.h"
 #include "journal/node/upkeep/failed_fetches.h"
+#include "journal/purge_gate.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -33,7 +34,8 @@ struct ImageKeeperOptions {
 
 class ImageKeeper {
  public:
-  ImageKeeper(Seams seams, JournalCopy& copy, ImageKeeperOptions options);
+  // `backups` outlives it too.
+  ImageKeeper(Seams seams, JournalCopy& copy, BackupRegistry& backups, ImageKeeperOptions options);
   ~ImageKeeper() noexcept(false);
   KJ_DISALLOW_COPY(ImageKeeper);
 
@@ -91,6 +93,7 @@ class ImageKeeper {
   JournalCopy& copy_;
   const ImageKeeperOptions options_;
   FailedFetches failed_fetches_;
+  PurgeGate purge_gate_;
   std::vector<wire::ReplicaInfo> replicas_;
   std::string writers_configuration_;  // empty: no writer has named one
   std::string problem_;

@@ -108,6 +108,7 @@ std::vector<Sample> samples() {
       decoder(decode_roll_call));
   add("request replicas", encode(Request(ReplicasRequest{})), decoder(decode_request));
   add("request transfer", encode(Request(TransferRequest{"rm2"})), decoder(decode_request));
+  add("request backups", encode(Request(BackupsRequest{"entries"})), decoder(decode_request));
   add("request order", encode(Request(ReplicaOrder{ReplicaOrder::Kind::kFinalizeUpgrade, true})),
       decoder(decode_request));
   add("answer roll call", encode(Answer(RollCall{some_state(), {some_replica()}})),

@@ -59,6 +59,18 @@ void nodes_keep_their_invariants(Stage& stage) {
     if (node->copy() != nullptr) node->copy()->check_invariants();
 }
 
+// Rule R131. A backup that begins with the image of a restored journal has no gap.
+void the_running_backup_has_no_gap(Stage& stage) {
+  if (!stage.has("running-backup")) return;
+  const bool was_full = stage.full_until >= Time(0) || stage.plan.is_on("tight-store");
+  if (was_full || stage.plan.is_on("backup-loses-data")) return;
+  const std::string gap = fmt::format("the log of {} begins anew after them", stage.vault);
+  for (const std::string& line : stage.world.log_lines())
+    demand(line.find(gap) == std::string::npos || line.find("txids 1 to ") != std::string::npos,
+           "no disk was full, and the running backup has a gap: " + line);
+  stage.count("running backups without a gap");
+}
+
 // --- At the end, in this order ---
 
 void all_submitters_get_their_answers(Stage& stage) {
@@ -186,6 +198,7 @@ constexpr auto kEachTick = std::to_array<Checker>({
 constexpr auto kEachStep = std::to_array<Checker>({
     a_purged_log_has_its_image,
     nodes_keep_their_invariants,
+    the_running_backup_has_no_gap,
 });
 
 constexpr auto kAtTheEnd = std::to_array<Checker>({
