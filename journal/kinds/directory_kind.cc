@@ -135,6 +135,16 @@ Task<Result<void>> check_finished(Disk& disk, std::string path) {
   co_return ok();
 }
 
+// Only a format does this. For a start, a missing parent may be a volume that is not mounted.
+Task<Result<void>> create_parents(Disk& disk, std::string path) {
+  const std::string parent = std::filesystem::path(path).parent_path();
+  const auto opened = co_await disk.open_directory(parent);
+  if (opened || opened.error().code() != ErrorCode::kNotFound || parent == path) co_return ok();
+  CO_TRY(co_await create_parents(disk, parent));
+  CO_TRY(co_await disk.create_directory(parent));
+  co_return ok();
+}
+
 }  // namespace
 
 Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
@@ -145,6 +155,7 @@ Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
         "a journal in a directory keeps no election timeout: its replicas have store_lease");
   CO_ASSIGN_OR_RETURN(const bool exists, co_await holds_a_journal(seams.disk, url.path));
   if (exists) co_return fail(ErrorCode::kExists, url.path + " holds a journal already");
+  CO_TRY(co_await create_parents(seams.disk, url.path));
   Options small;  // the first writer prepares files of its own sizes
   small.segment_bytes_max = std::uint64_t{64} << 10;
   small.disk_reserve_bytes = 0;
@@ -163,7 +174,9 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
   CO_TRY(co_await check_finished(seams.disk, url.path));
   CO_TRY(co_await check_images(seams.disk, url.path, images));
   if (!may_open) co_return fail(may_open.error());
-  if (!*may_open) co_return fail(ErrorCode::kNotFound, url.path + " holds no journal");
+  if (!*may_open)
+    co_return fail(
+        Error(ErrorCode::kNotFound, url.path + " holds no journal", ErrorCause::kNoJournal));
   OpenedJournal opened;
   Result<kj::Own<Journal>> found = co_await open_journal(seams, url.path, options);
   // A move may have begun since the first check, and the open reports its marker as a foreign file.

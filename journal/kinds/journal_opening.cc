@@ -87,8 +87,7 @@ Task<Result<OpenedJournal>> JournalKind::open(Seams seams, JournalUrl url, const
   Options allowed = options;
   allowed.create_if_missing = options.create_if_missing && used && !*used;
   Result<OpenedJournal> opened = co_await open_any(seams, url, allowed, images);
-  if (!opened && (opened.error().cause() == ErrorCause::kNoJournal ||
-                  (opened.error().code() == ErrorCode::kNotFound && !allowed.create_if_missing)))
+  if (!opened && opened.error().cause() == ErrorCause::kNoJournal)
     co_return fail(not_made(opened.error(), used, images, format_advice(url, options)));
   if (!opened) co_return fail(opened.error());
   const UsedJournal found = used_journal_of(*opened->journal, options.journal);

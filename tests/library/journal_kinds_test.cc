@@ -13,6 +13,7 @@
 
 #include "base/deadline.h"
 #include "base/real/real_seams.h"
+#include "base/shell_word.h"
 #include "base/tasks.h"
 #include "fsimage/image_names.h"
 #include "journal/backup/move/journal_transfer.h"
@@ -76,6 +77,7 @@ class EveryKind : public ::testing::TestWithParam<std::string> {
     options_.segment_bytes_max = 64u << 10;
     options_.disk_reserve_bytes = 0;
     options_.journal = address_;
+    options_.create_if_missing = true;
     if (GetParam() == "real_store") {
       directory_ = std::make_unique<TempDirectory>();
       real_ = std::make_unique<RealSeams>();
@@ -464,15 +466,18 @@ TEST_P(EveryKind, is_not_made_or_joined_by_a_replica_of_another_kind) {
   EXPECT_FALSE(wait(seams().disk.open_directory(mistyped.path)));
 }
 
-TEST_P(EveryKind, is_made_by_a_format_when_no_start_may_make_it) {
-  options_.create_if_missing = false;
-  if (!kind().traits().has_nodes) {
-    const auto opened = wait(kind().open(seams(), url_, options_, local("/rm/images")));
-    ASSERT_FALSE(opened);
-    EXPECT_EQ(opened.error().code(), ErrorCode::kNotFound);
-    EXPECT_THAT(opened.error().text(), ::testing::HasSubstr("varve journal format"));
+TEST_P(EveryKind, is_made_only_by_a_format_under_the_defaults) {
+  options_.create_if_missing = Options().create_if_missing;
+  if (kind().traits().has_nodes) cluster_->start_all();
+  const auto opened = wait(kind().open(seams(), url_, options_, local("/rm/images")));
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().cause(), ErrorCause::kNoJournal);
+  EXPECT_THAT(opened.error().text(),
+              ::testing::HasSubstr("`varve journal format " + shell_word(address_) + "`"));
+  if (kind().traits().has_nodes)
+    cluster_->stop_all();
+  else
     ASSERT_TRUE(wait(kind().format(seams(), url_, {})));
-  }
   reign();
   commit({"a"});
   EXPECT_FALSE(wait(kind().format(seams(), url_, {})));
