@@ -90,18 +90,15 @@ class QuorumKind final : public JournalKind {
                              std::string host) const override {
     const CandidacyOptions options;
     const QuorumFindings findings = co_await survey_quorum(seams, url, options.node_patience);
+    // A candidate without a namespace would take the promise of any journal of that name.
+    if (findings.best() == nullptr) co_return fail(findings.why_no_copy());
     Fenced fenced;
     fenced.effect = "a majority of the voters refuses all older writers from now on";
     for (const NodeFinding& node : findings.nodes)
       if (node.state) fenced.highest = std::max(fenced.highest, node.state->promised);
     Candidate candidate;
-    candidate.journal.name = url.name;
-    if (const NodeFinding* best = findings.best()) {
-      candidate.journal.namespace_id = best->state->namespace_id;
-      candidate.journal.lineage = best->state->lineage;
-    }
+    candidate.journal = findings.identity();
     candidate.addresses = findings.addresses();
-    if (candidate.addresses.empty()) candidate.addresses = std::move(url.hosts);
     candidate.claim.name = std::move(name);
     candidate.claim.host = std::move(host);
     CO_ASSIGN_OR_RETURN(const WonReign reign,
@@ -118,11 +115,10 @@ class QuorumKind final : public JournalKind {
 
   Task<Result<JournalFollower>> follow(Seams seams, JournalUrl url,
                                        FollowFrom from) const override {
-    QuorumOptions options;
-    options.namespace_id = from.namespace_id;
+    if (!from.namespace_id.is_nil()) url.namespace_id = from.namespace_id;
     if (!from.after && from.txid != TxId{1})
       from.after = co_await before_segment_of(seams, url, from.txid.value_or(TxId{kTxidMax}));
-    auto frames = kj::heap<QuorumFollower>(seams, std::move(url), std::move(options), from.after);
+    auto frames = kj::heap<QuorumFollower>(seams, std::move(url), QuorumOptions(), from.after);
     CO_ASSIGN_OR_RETURN(const JournalStatus status, co_await frames->begin());
     JournalFollower follower{status, kj::mv(frames)};
     co_return kj::mv(follower);

@@ -36,6 +36,7 @@ varve_test(journal
     quorum/framed_segments_test.cc
     quorum/known_members_test.cc
     quorum/log_choice_test.cc
+    quorum/journal_choice_test.cc
     quorum/member_directory_test.cc
     quorum/quorum_follower_test.cc
     quorum/quorum_journal_test.cc

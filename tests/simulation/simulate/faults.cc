@@ -569,6 +569,7 @@ constexpr auto kFaults = std::to_array<Event>({
     {"reset-connections", 3, kStandbys, reset_connections, "clients"},
     {"partition", 6, kStandbys, partition, "clients"},
     {"name-server-down", 3, kNodes, lose_the_name_server},
+    {"name-leads-astray", 6, kNodes, lead_a_name_to_another_cluster, "clients"},
     {"store-away", 6, 0, take_a_store_away, "running-backup"},
     {"store-is-silent", 6, 0, silence_some_store, "running-backup"},
     {"store-refuses", 4, 0, let_a_store_refuse, "running-backup"},
