@@ -314,10 +314,11 @@ TEST_F(WorkWithArchive, a_backup_that_has_become_unfit_gets_no_more_log) {
 }
 
 TEST_F(WorkWithArchive, the_check_of_the_stores_is_ready_until_each_has_had_a_race) {
-  start(1, kWatchedVault);
-  store(kWatchedArchive).before = [](const SimStoreCall& call) -> Result<void> {
-    return call.name.starts_with("probe/") ? fail(ErrorCode::kIo, "no answer") : ok();
+  store(kWatchedArchive).before = [this](const SimStoreCall& call) -> Result<void> {
+    const bool is_made = store("store://a/rm").objects.contains("VERSION");
+    return is_made && call.name.starts_with("probe/") ? fail(ErrorCode::kIo, "no answer") : ok();
   };
+  start(1, kWatchedVault);
   write(25, seconds(30));
   expect_state("store_check", "ready", "rm1");
   store(kWatchedArchive).before = nullptr;

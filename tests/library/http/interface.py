@@ -44,7 +44,8 @@ def chunks(*parts):
 class WithSchema(ClusterTest):
     @classmethod
     def setUpClass(cls):
-        cls.prepare(VARVE, MANAGER, ["ann", "bob", "eve", "lost", "demoted", "worker1", "worker2"])
+        cls.prepare(VARVE, MANAGER, ["ann", "bob", "eve", "lost", "demoted", "worker1", "worker2"],
+                    "--balancer", "lb.test")
         cls.cluster.varve("cluster", "client", "--read", "reader")
         cls.cluster.varve("cluster", "client", "--write", "writer")
         cls.begin()
@@ -315,7 +316,7 @@ class WithSchema(ClusterTest):
         link = self.link()
         for route, method in (("call", "POST"), ("openapi.json", "GET")):
             request = head(route, "Content-Length: 2", method=method) + b"{}"
-            for host in (HOSTS[0], "127.0.0.1:1", "[::1]", socket.gethostname()):
+            for host in (HOSTS[0], "LB.test:443", "127.0.0.1:1", "[::1]", socket.gethostname()):
                 self.ok(link.write(request.replace(b"localhost", host.encode())).receive())
             refusal = link.write(request.replace(b"localhost", b"other.example")).receive()
             self.refused(refusal, 403, "http_names")
