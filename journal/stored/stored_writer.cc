@@ -106,6 +106,7 @@ Result<void> StoredWriter::read_configuration(const std::string& configuration) 
 // --- Committing ---
 
 kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, RunOn) {
+  if (const Result<void> safe = log_.check_known_problems(); !safe) end_reign(safe.error());  // S27
   const std::uint64_t budget = log_.objects().store().traits().budget_bytes;
   if (budget == 0 || over_) return enqueue(kj::mv(transactions), FrameKind::kData);
   std::uint64_t bytes = keeper_->bytes_used() + transactions.body_bytes();
