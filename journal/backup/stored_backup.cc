@@ -126,7 +126,7 @@ std::vector<std::string> StoredBackup::store_problems() {
   return intake_->log().store_problems();
 }
 
-Task<Result<void>> StoredBackup::begin(JournalSource& /*source*/) {
+Task<Result<void>> StoredBackup::begin() {
   CO_TRY(co_await retention_.settle(intake_->log(), lasts_));
   has_rule_ = true;
   co_return ok();

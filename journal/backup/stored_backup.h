@@ -1,4 +1,4 @@
-// A backup in the layout of a store. The backup stays open from round to round: a StoredIntake
+// A backup, in a store or in a directory. It stays open from round to round: a StoredIntake
 // writes its frames and images, a BackupAudit checks them, and a BackupRetention removes old
 // history. When an open or an audit finds a loss, the backup is marked as damaged, and the next
 // open() repairs it from the journal. The rules are in docs/internals/backup-protocol.md.
@@ -22,7 +22,7 @@ bool ended_with(const Result<T>& result, ErrorCode code) {
   return !result && result.error().code() == code;
 }
 
-class StoredBackup final : public BackupLayout {
+class StoredBackup {
  public:
   StoredBackup(Seams seams, JournalUrl place, BackupRetention retention)
       : seams_(seams), place_(std::move(place)), retention_(std::move(retention)) {}
@@ -35,8 +35,8 @@ class StoredBackup final : public BackupLayout {
   void end_attempt(const Result<void>& done);
   // Closes the backup, and forgets what the audits have read.
   void forget();
-  // Declares that this process will make more rounds. A backup of an older release, which has no
-  // retention rule, then gets the default rule.
+  // Declares that this process will make more rounds. A backup without a retention rule then gets
+  // the default rule.
   void set_lasting() { lasts_ = true; }
   // For a process that is ending: audits make no more full reads, unless a loss has been found.
   void hurry();
@@ -58,18 +58,27 @@ class StoredBackup final : public BackupLayout {
   TxId end() const { return intake_->log().end().txid; }
   std::vector<std::string> store_problems();
 
-  CopiedLog log() override { return intake_->as_copied_log(); }
-  Task<Result<void>> begin(JournalSource& source) override;
-  Task<Result<bool>> has_image_from(TxId least, bool reads) override;
-  void on_image_lost() override { damaged_ = true; }
-  TxId newest_image() const override { return audit_.image(); }
-  Task<Result<void>> add_image(const SourceImage& image) override;
-  Task<Result<void>> restart(LogStart start, std::string gap) override;
-  Task<Result<void>> audit(BackupRound& round) override;
+  // --- The steps of a BackupRound ---
+  CopiedLog log() { return intake_->as_copied_log(); }
+  // Comes before the round changes anything, and after it has compared the two histories.
+  Task<Result<void>> begin();
+  // True: the backup has an image at or above this txid. With `reads`, the call also verifies the
+  // image. The round asks for that before it restarts the log, because the audit comes too late.
+  Task<Result<bool>> has_image_from(TxId least, bool reads);
+  // The backup's log needs an image at its start, and the round could not get one.
+  void on_image_lost() { damaged_ = true; }
+  // The newest image that is known to be whole; 0: there is none.
+  TxId newest_image() const { return audit_.image(); }
+  Task<Result<void>> add_image(const SourceImage& image);
+  // Keeps the old log, and begins a new one after the txids that were purged. `gap` is the message
+  // for the operator.
+  Task<Result<void>> restart(LogStart start, std::string gap);
+  // Reads back what the newest state needs. It may ask the round for a newer image.
+  // Errors: kDamaged: that state cannot be restored.
+  Task<Result<void>> audit(BackupRound& round);
 
  private:
   Task<Result<bool>> keep_version();
-  Task<Result<void>> check_directory();
 
   Seams seams_;
   const JournalUrl place_;
