@@ -16,8 +16,8 @@ std::string TimeBorder::clock_note() const {
         "at them with `varve log cat`, and name a txid",
         lowest().value, highest().value);
   return fmt::format(
-      "a writer's clock went back, so the log passes that time after txid {} and after txid {}; "
-      "the second looks like a step of the clock, and does not count unless you name a txid",
+      "a writer's clock went back; that time means the state of txid {}, because the log passes it "
+      "after txid {} only by a step of the clock; name a txid to choose another state",
       last.value, other.value_or(last).value);
 }
 

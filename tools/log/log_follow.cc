@@ -6,6 +6,7 @@
 #include "tools/view/frame_printer.h"
 #include "tools/view/kept_start.h"
 #include "tools/view/log_walk.h"
+#include "tools/view/time_range.h"
 
 namespace varve {
 
@@ -18,17 +19,33 @@ ViewOptions range_to_follow(Viewer& viewer, std::optional<TxId> from, const Jour
   return options;
 }
 
+// For a frame that was not in the log when --to became a txid. A frame from the future comes from a
+// clock that has stepped, and does not end the range.
+bool is_past_the_end_time(const Viewer& viewer, const FrameHeader& frame) {
+  constexpr std::uint64_t kClockErrorMaxUs = 60'000'000;
+  return frame.wall_us > viewer.options().to_wall_us.value_or(UINT64_MAX) &&
+         frame.wall_us <= viewer.seams().clock.wall_us() + kClockErrorMaxUs;
+}
+
+// The end of the range to print.
+struct FollowedEnd {
+  TxId to;
+  TxId searched;  // `to` accounts for the times of all frames up to here
+};
+
 // Returns true when there is nothing more to print.
-bool print_followed(Viewer& viewer, FramePrinter& printer, const std::vector<FrameView>& frames) {
+bool print_followed(Viewer& viewer, FramePrinter& printer, const std::vector<FrameView>& frames,
+                    FollowedEnd end) {
   for (const FrameView& frame : frames) {
-    if (frame.header->first() > viewer.options().to) return true;
-    if (frame.header->wall_us > viewer.options().to_wall_us.value_or(UINT64_MAX)) return true;
+    if (frame.header->first() > end.to) return true;
+    if (frame.header->first() > end.searched && is_past_the_end_time(viewer, *frame.header))
+      return true;
     if (frame.header->frame_kind() == FrameKind::kSegmentStart) {
       const auto begun = printer.begin_segment(frame);
       if (!begun) viewer.note(begun.error().text());
     }
     printer.print(frame);
-    if (frame.header->last() >= viewer.options().to) return true;
+    if (frame.header->last() >= end.to) return true;
   }
   return false;
 }
@@ -37,8 +54,8 @@ bool may_pass(const Error& error) {
   return error.code() == ErrorCode::kIo || error.code() == ErrorCode::kClosed;
 }
 
-Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower,
-                               std::optional<TxId> from) {
+Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower, std::optional<TxId> from,
+                               TxId to) {
   const ViewOptions options = range_to_follow(viewer, from, follower.status);
   CO_TRY(check_first_is_kept(options.from, follower.status.first));
   FramePrinter printer(options, viewer.out());
@@ -53,7 +70,7 @@ Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower,
       continue;
     }
     away = false;
-    const bool all = print_followed(viewer, printer, *frames);
+    const bool all = print_followed(viewer, printer, *frames, {to, follower.status.last});
     viewer.flush();
     if (all) break;
   }
@@ -75,7 +92,10 @@ Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<T
   const FollowFrom start{.txid = from, .also_uncommitted = true};
   CO_ASSIGN_OR_RETURN(JournalFollower follower,
                       co_await kind_of(url).follow(viewer.seams(), url, start));
-  co_return co_await follow_with(viewer, follower, from);
+  ViewOptions range{.paths = {place}, .to = viewer.options().to};
+  range.to_wall_us = viewer.options().to_wall_us;
+  CO_TRY(co_await times_to_txids(viewer, range));
+  co_return co_await follow_with(viewer, follower, from, range.to);
 }
 
 }  // namespace varve
