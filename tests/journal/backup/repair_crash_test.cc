@@ -130,6 +130,29 @@ TEST(RepairCrash, backup) {
                .record = "/rm/new/recovery_1"});
 }
 
+// The second run verifies what the crash has left, before it goes on.
+TEST(RepairCrash, backup_that_continues_the_old_layout) {
+  RepairSite site(Home::kFile);
+  site.options.extra_transactions_kept = 0;
+  site.options.images_kept = 1;
+  site.live_and_stop();
+  site.back_up_in_old_layout();
+  RepairSite::Files disk = site.files("/backup");
+  for (const auto& [path, bytes] : site.files("/rm")) disk["/source" + path.substr(3)] = bytes;
+  const RepairCommand back_up = [](JournalConsole& console) -> Task<Result<void>> {
+    const BackupOptions verify{.directory = "/backup", .verify = true};
+    const BackupOptions copy{.place = "/source", .directory = "/backup"};
+    CO_TRY(co_await back_up_journal(console, verify));
+    co_return co_await back_up_journal(console, copy);
+  };
+  expect_safe({.disk = disk,
+               .command = back_up,
+               .then = restore_as_new,
+               .journal = "file:///rm/new",
+               .expected = numbers(1, 60),
+               .record = "/rm/new/recovery_1"});
+}
+
 TEST(RepairCrash, restore) {
   const auto lose_all = [](RepairSite& site) {
     EXPECT_THAT(site.back_up(), Succeeds());

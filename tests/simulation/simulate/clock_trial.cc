@@ -132,7 +132,6 @@ class ClockTrial {
 }  // namespace
 
 bool step_the_wall_clocks(Stage& stage) {
-  stage.come_to_rest();
   ClockTrial(stage).run();
   return true;
 }

@@ -14,6 +14,7 @@
 #include "library/replica_core.h"
 #include "tests/library/accidents.h"
 #include "tests/simulation/lost_files.h"
+#include "tests/simulation/simulate/clock_trial.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/file_trials.h"
 #include "tests/simulation/simulate/health.h"
@@ -722,6 +723,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"needed-images-lost", 10, 0, lose_needed_images},
     {"files-vanish-before-a-stop", 8, 0, lose_files_before_a_stop},
     {"room-for-two-images", 5, 0, leave_room_for_two_images},
+    {"wall-clocks-step", 6, 0, step_the_wall_clocks},
     {"short-terms", 3, 0, keep_terms_short},
     {"health-is-tried", 24, kElections, take_the_tools_at_their_word, "clients"},
 });

@@ -94,6 +94,14 @@ kj::Promise<Result<void>> SimDirectory::move(const std::string& from, const std:
   SimOperation operation{.op = SimOp::kRename, .path = path_of(from), .to = path_of(to)};
   SimDisk::Verdict verdict = disk_.begin(operation, generation_);
   if (verdict.never) return kj::NEVER_DONE;
+  if (verdict.error == 0 && disk_.state_.has_directory(operation.path)) {
+    if (disk_.state_.has_directory(operation.to) || names().find(to) != 0) {
+      verdict.error = EEXIST;
+      return disk_.complete<void>(verdict, fail(error(verdict, operation)));
+    }
+    disk_.state_.rename_directory(operation.path, operation.to);
+    return disk_.complete<void>(verdict, ok());
+  }
   if (verdict.error == 0 && names().find(from) == 0) verdict.error = ENOENT;
   if (verdict.error == 0 && !replace && names().find(to) != 0) verdict.error = EEXIST;
   if (verdict.error == 0 && disk_.state_.has_directory(operation.to))
