@@ -92,8 +92,7 @@ Task<Result<void>> log_follow(Viewer& viewer, std::string place, std::optional<T
   const FollowFrom start{.txid = from, .also_uncommitted = true};
   CO_ASSIGN_OR_RETURN(JournalFollower follower,
                       co_await kind_of(url).follow(viewer.seams(), url, start));
-  ViewOptions range{.paths = {place}, .to = viewer.options().to};
-  range.to_wall_us = viewer.options().to_wall_us;
+  range.from_wall_us.reset();  // the caller has turned it into `from`
   CO_TRY(co_await times_to_txids(viewer, range));
   co_return co_await follow_with(viewer, follower, from, range.to);
 }
