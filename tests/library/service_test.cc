@@ -107,10 +107,12 @@ TEST_F(ServiceTest, takes_checkpoints_and_retention_from_its_file) {
   const ServiceOptions options = small(
       "journal = 'file://@/journal'\n[replica]\ncheckpoint_transactions = 3\nimages_kept = 5\n"
       "checkpoint_interval_ms = '10m'\nextra_bytes_kept = '2GiB'\nbackup_history_s = '30d'\n"
+      "backup_images_kept = 24\n"
       "listen = '127.0.0.1:0'\nreplicas = ['127.0.0.1:1']\nforward = false");
   EXPECT_EQ(options.engine.images_kept, 5U);
   EXPECT_EQ(options.engine.checkpoint_interval, std::chrono::minutes(10));
   EXPECT_EQ(options.engine.extra_bytes_kept, 2ULL << 30);
+  EXPECT_TRUE(options.engine.backup_images_kept == 24U);
   EXPECT_TRUE(options.engine.backup_history == std::chrono::days(30));
   EXPECT_FALSE(options.replica.forward);
   ASSERT_NO_FATAL_FAILURE(start(options));

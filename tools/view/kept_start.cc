@@ -10,6 +10,7 @@
 #include "base/text/wall_time.h"
 #include "journal/purged_start.h"
 #include "tools/view/log_walk.h"
+#include "tools/view/time_range.h"
 
 namespace varve {
 namespace {
@@ -20,13 +21,17 @@ Task<Result<void>> check_log_reaches(LogWalk& log, const ViewOptions& options) {
   const bool is_whole = log.found().remote || log.found().parts.front().files.whole_directory;
   if (!is_whole || first == TxId{1}) co_return ok();
   if (!options.from_wall_us) co_return check_first_is_kept(options.from, first);
-  const Result<std::optional<FrameView>> frame = co_await log.next();
-  if (!frame || !*frame || (*frame)->header->wall_us <= *options.from_wall_us) co_return ok();
+  // The time of the first frame does not tell, because its clock may have been wrong.
+  TimeSearch search(*options.from_wall_us);
+  const Result<void> read = co_await search_log(log, search);
+  if (!read) co_return ok();  // the command meets this error too
+  const TimeBorder border = search.border();
+  if (!border.next || border.highest() != TxId()) co_return ok();
   co_return fail(
       ErrorCode::kNotFound,
       fmt::format("the log of {} is purged; it begins at txid {}, of {}: begin there, or read a "
                   "backup",
-                  to_utc(*options.from_wall_us), first.value, to_utc((*frame)->header->wall_us)));
+                  to_utc(*options.from_wall_us), first.value, to_utc(border.next_us)));
 }
 
 }  // namespace

@@ -9,8 +9,6 @@
 
 #include "base/result.h"
 #include "base/text/wall_time.h"
-#include "editlog/format/time_search.h"
-#include "tools/view/log_walk.h"
 
 namespace varve {
 namespace {
@@ -24,11 +22,7 @@ Task<Result<TimeBorder>> find_border(Viewer& viewer, const ViewOptions& options,
   for (const std::string& path : options.paths) {
     auto log = co_await LogWalk::open(viewer.seams(), path, on_damage);
     if (!log) co_return fail(log.error().within("looking for a time in the log"));
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(const std::optional<FrameView> frame, co_await (*log)->next());
-      if (!frame) break;
-      search.add(*frame->header);
-    }
+    CO_TRY(co_await search_log(**log, search));
   }
   const TimeBorder border = search.border();
   if (border.other) viewer.note_once(border.clock_note());
@@ -36,6 +30,14 @@ Task<Result<TimeBorder>> find_border(Viewer& viewer, const ViewOptions& options,
 }
 
 }  // namespace
+
+Task<Result<void>> search_log(LogWalk& log, TimeSearch& search) {
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const std::optional<FrameView> frame, co_await log.next());
+    if (!frame) co_return ok();
+    search.add(*frame->header);
+  }
+}
 
 bool is_reversed(const ViewOptions& options) {
   return options.from > options.to ||

@@ -2,10 +2,15 @@
 #pragma once
 
 #include "base/task.h"
+#include "editlog/format/time_search.h"
+#include "tools/view/log_walk.h"
 #include "tools/view/view_options.h"
 #include "tools/view/viewer.h"
 
 namespace varve {
+
+// Gives `search` the rest of the log.
+Task<Result<void>> search_log(LogWalk& log, TimeSearch& search);
 
 // True when --from is behind --to.
 bool is_reversed(const ViewOptions& options);
