@@ -85,7 +85,7 @@ bool is_file_of_journal(FilesOf place, const std::string& path) {
   switch (place) {
     case FilesOf::kNodesCopy:
       return is_file_of_log(path) ||
-             fits_a_pattern(path, {"scrub", "images/fsimage_#", "images/fsimage_#.tmp"});
+             fits_a_pattern(path, {"scrub", "inodes", "images/fsimage_#", "images/fsimage_#.tmp"});
     case FilesOf::kStore:
       // Parts with other names belong to a journal that has this store as its archive.
       return is_heartbeat_object(path) ||

@@ -7,6 +7,7 @@ namespace {
 
 // What a journal node keeps beside the log in the same directory. The log does not use it.
 constexpr std::string_view kScrubFile = "scrub";
+constexpr std::string_view kInodeRecord = "inodes";
 constexpr std::string_view kImageFolder = "images";
 // The heartbeat objects of a replica on file://.
 constexpr std::string_view kHeartbeatFolder = "replicas";
@@ -28,8 +29,8 @@ DirectorySurvey survey(const std::vector<std::string>& names) {
       found.slots = true;
     } else if (name == kReserveFile) {
       found.reserve = true;
-    } else if (name == kScrubFile || name == kImageFolder || name == kHeartbeatFolder ||
-               name == kRegistryFolder) {
+    } else if (name == kScrubFile || name == kInodeRecord || name == kImageFolder ||
+               name == kHeartbeatFolder || name == kRegistryFolder) {
       continue;
     } else if (name.ends_with(kTemporarySuffix)) {
       found.leftovers.push_back(name);
