@@ -106,7 +106,10 @@ Result<void> StoredWriter::read_configuration(const std::string& configuration) 
 // --- Committing ---
 
 kj::Promise<Result<FramePtr>> StoredWriter::append(FrameBuilder&& transactions, RunOn) {
-  if (const Result<void> safe = log_.check_known_problems(); !safe) end_reign(safe.error());  // S27
+  // An unsafe store ends the term (S27). kRefused would tell a client that only this transaction is
+  // at fault, and that the later ones may go on.
+  if (const Result<void> safe = log_.check_known_problems(); !safe)
+    end_reign(safe.error().with_code(ErrorCode::kIo));
   const std::uint64_t budget = log_.objects().store().traits().budget_bytes;
   if (budget == 0 || over_) return enqueue(kj::mv(transactions), FrameKind::kData);
   std::uint64_t bytes = keeper_->bytes_used() + transactions.body_bytes();

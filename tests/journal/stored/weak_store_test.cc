@@ -72,7 +72,7 @@ TEST_F(WeakStore, that_announces_a_loss_under_a_writer_takes_no_transaction_unti
   Process& writer = lead();
   for (SimStore* store : {&store_, &archive_}) {
     store->faults.announced = {"objects expire"};
-    EXPECT_EQ(code_of(wait(append(writer, "refused"))), ErrorCode::kRefused);
+    EXPECT_EQ(code_of(wait(append(writer, "refused"))), ErrorCode::kIo);
     writer.writer = nullptr;
     EXPECT_EQ(code_of(wait(stand(writer))), ErrorCode::kRefused);
     store->faults.announced.clear();

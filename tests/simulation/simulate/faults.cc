@@ -439,6 +439,13 @@ bool let_a_store_refuse(Stage& stage) {
   const std::string store = some_store(stage);
   if (store.empty()) return false;
   SimStoreFaults& faults = stage.stores.at(store).faults;
+  if (stage.random().percent(25)) {
+    stage.say(store + " announces that it loses objects");
+    stage.count("stores that announced a loss");
+    faults.announced = {"objects expire"};
+    stage.until_healed([&faults] { faults.announced.clear(); });
+    return true;
+  }
   const bool is_full = stage.random().percent(50);
   stage.say(store + (is_full ? " is full" : " denies all"));
   bool& refuses = is_full ? faults.full : faults.denied;
