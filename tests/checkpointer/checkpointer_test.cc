@@ -373,7 +373,7 @@ TEST_F(BackedUpJournal, R131_counts_the_wait_across_terms) {
     begin_term();
     apply(1);
     checkpoint();
-    world_.run_for(kBackupWaitMax / 4 + kBackupWaitAlarm);
+    world_.run_for(seconds(kBackupWaitMax) / 4 + kBackupWaitAlarm);
   }
   EXPECT_EQ(purged(), 1004U);
 }
