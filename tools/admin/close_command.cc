@@ -33,7 +33,7 @@ class CloseRun {
     if (options_.remove) co_return co_await close_and_remove(*before);
     if (options_.dry_run) {
       print_state(*before);
-      CO_TRY(co_await print_backups(*before));
+      co_await print_backups(*before);
       co_return is_ended(*before) && before->unreached().empty() ? ok() : dry_run();
     }
     CO_ASSIGN_OR_RETURN(const JournalEnding ending, co_await close(*before));
@@ -92,13 +92,13 @@ class CloseRun {
   }
 
   // The backups of a journal that has moved belong to its new location.
-  Task<Result<void>> print_backups(JournalEnding ending) {
-    if (!ending.moved.empty()) co_return ok();
-    CO_ASSIGN_OR_RETURN(const BackupEntries backups,
-                        co_await list_backups(console_.seams(), url_, ending));
-    for (const BackupEntry& backup : backups)
+  Task<void> print_backups(JournalEnding ending) {
+    if (!ending.moved.empty()) co_return;
+    const Result<BackupEntries> backups = co_await list_backups(console_.seams(), url_, ending);
+    // This is only the plan. complete() reads the list again, and fails without it.
+    if (!backups) co_return print("unknown", backups.error().text());
+    for (const BackupEntry& backup : *backups)
       print("complete", fmt::format("{}, which has txid {}", title_of(backup), backup.txid.value));
-    co_return ok();
   }
 
   // Fails while a backup lacks a transaction (R133).
@@ -136,7 +136,7 @@ class CloseRun {
     const Seams seams = console_.seams();
     CO_ASSIGN_OR_RETURN(const RemovalPlan plan, co_await plan_removal(seams, url_, before));
     print_state(before);
-    CO_TRY(co_await print_backups(before));
+    co_await print_backups(before);
     for (const std::string& line : plan.removed) print("remove", line);
     for (const std::string& line : plan.kept) print("keep", line);
     print("keep", "the image directories of the replicas, and all backups");
