@@ -45,7 +45,7 @@ struct LogReaderOptions {
   std::string journal;  // the address of a journal of any kind, or of a copy of one
   TlsFiles tls;         // for journal nodes that ask for certificates; these need the right to read
   std::string token;    // go on behind this place; empty: begin with the oldest that is there
-  TxId from;            // leave out those before this one
+  TxId from;            // leave out those before this one; next() fails if this txid is purged
   LogSink log;          // empty: nothing is logged
   StoreOpener stores;   // as Options::stores
   bool with_expiries = false;  // also gives an entry for each expiry of timers (varve/timers.h)
