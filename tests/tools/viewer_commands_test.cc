@@ -38,7 +38,8 @@ class ViewerCommands : public ::testing::Test {
     return {.journal = "file://" + directory_.path(name) + "/journal",
             .segment_bytes_max = 256u << 10,
             .segment_transactions_max = 10,
-            .disk_reserve_bytes = 64u << 10};
+            .disk_reserve_bytes = 64u << 10,
+            .create_if_missing = true};
   }
   // A resource manager starts in this directory, does these operations, and writes an image.
   void run_rm(const std::string& name, const rm::Transaction& operations) const {

@@ -30,6 +30,7 @@ TEST_F(OldLayout, is_verified_and_restored) {
 
 TEST_F(OldLayout, is_continued_and_keeps_its_files) {
   const Files images = files("/backup/images");
+  ASSERT_EQ(images.size(), 1U);
   EXPECT_THAT(back_up().out, HasSubstr("; 0 transactions are new"));
   start();
   add(6);

@@ -130,8 +130,8 @@ TEST(RepairCrash, backup) {
                .record = "/rm/new/recovery_1"});
 }
 
-// The second run verifies what the crash has left, before it goes on.
-TEST(RepairCrash, backup_that_continues_the_old_layout) {
+// A stopped journal in /source, and its backup in the old layout.
+RepairSite::Files disk_with_an_old_backup() {
   RepairSite site(Home::kFile);
   site.options.extra_transactions_kept = 0;
   site.options.images_kept = 1;
@@ -139,13 +139,18 @@ TEST(RepairCrash, backup_that_continues_the_old_layout) {
   site.back_up_in_old_layout();
   RepairSite::Files disk = site.files("/backup");
   for (const auto& [path, bytes] : site.files("/rm")) disk["/source" + path.substr(3)] = bytes;
+  return disk;
+}
+
+// The second run verifies what the crash has left, before it goes on.
+TEST(RepairCrash, backup_that_continues_the_old_layout) {
   const RepairCommand back_up = [](JournalConsole& console) -> Task<Result<void>> {
     const BackupOptions verify{.directory = "/backup", .verify = true};
     const BackupOptions copy{.place = "/source", .directory = "/backup"};
     CO_TRY(co_await back_up_journal(console, verify));
     co_return co_await back_up_journal(console, copy);
   };
-  expect_safe({.disk = disk,
+  expect_safe({.disk = disk_with_an_old_backup(),
                .command = back_up,
                .then = restore_as_new,
                .journal = "file:///rm/new",

@@ -246,7 +246,8 @@ void RepairSite::back_up_in_old_layout() {
     co_return ok();
   });
   EXPECT_THAT(fetched, Succeeds());
-  for (const auto& [path, bytes] : files(images))
+  const std::string folder = options.image_directory.empty() ? images : options.image_directory;
+  for (const auto& [path, bytes] : files(folder))
     if (const std::string name = path.substr(path.rfind('/') + 1); parse_image_name(name))
       disk().write_all("/backup/images/" + name, bytes);
 }

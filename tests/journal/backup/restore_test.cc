@@ -58,7 +58,7 @@ TEST_F(RestoreOfABackup, goes_on_behind_a_hole_below_the_image_and_reaches_the_s
   vault().objects.erase(vault().names("parts/segments.0000000000000000013").at(1));
   const Printed printed = restore_from(kVault);
   ASSERT_THAT(printed, Succeeds());
-  EXPECT_THAT(printed.problems, HasSubstr("has no log of txids 13 to 24"));
+  EXPECT_THAT(printed.problems, HasSubstr("has no log of txids 13 to 20"));
   EXPECT_EQ(state_at(restored_to), numbers(1, 75));
   EXPECT_EQ(restored(kVault, {.to = TxId{7}}), numbers(1, 5));
   EXPECT_THAT(restore_from(kVault, {.to = TxId{20}}), FailsWith("--to 12"));
