@@ -163,7 +163,7 @@ TEST_F(ElectionTest, R51_in_a_pause_nobody_takes_over_who_was_not_told_to) {
   const Seams operators = cluster_.client(4);
   const auto order_pause = [&](std::uint32_t time_s) {
     const auto paused = world().wait(
-        pause_elections(operators, SimCluster::kJournal, SimCluster::address_of(1), time_s));
+        pause_elections(operators, {SimCluster::kJournal}, SimCluster::address_of(1), time_s));
     ASSERT_TRUE(paused) << paused.error().text();
     pass(milliseconds(500));
   };

@@ -130,7 +130,7 @@ TEST_F(LatestReadsTest, R76_the_active_replica_answers_after_a_change_that_no_wr
   ASSERT_TRUE(world().wait(change_.remove(SimCluster::address_of(1), false)));
   expect_all();
   ASSERT_TRUE(world().wait(
-      pause_elections(cluster_.client(3), SimCluster::kJournal, SimCluster::address_of(2), 60)));
+      pause_elections(cluster_.client(3), {SimCluster::kJournal}, SimCluster::address_of(2), 60)));
   expect_all();
 }
 
@@ -141,7 +141,7 @@ TEST_F(LatestReadsTest, R76_changes_beside_writes_skip_no_transaction) {
   Tasks pausing;
   for (std::uint32_t round = 1; round <= 5; ++round) {
     active_.submit_many(1);
-    pausing.add(kj::Promise<Result<void>>(pause_elections(cluster_.client(3), SimCluster::kJournal,
+    pausing.add(kj::Promise<Result<void>>(pause_elections(cluster_.client(3), {SimCluster::kJournal},
                                                           SimCluster::address_of(2), round))
                     .then([](Result<void>&& paused) { EXPECT_TRUE(paused); }));
     world().run_for(milliseconds(2));

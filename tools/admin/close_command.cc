@@ -30,6 +30,7 @@ class CloseRun {
   Task<Result<void>> run() {
     const Result<JournalEnding> before = co_await look_at_ending(console_.seams(), url_, transfer_);
     if (!before) co_return fail(before.error().within("nothing was changed"));
+    url_.namespace_id = before->namespace_id;  // each later step keeps to this journal (R125)
     if (options_.remove) co_return co_await close_and_remove(*before);
     if (options_.dry_run) {
       print_state(*before);
@@ -166,7 +167,7 @@ class CloseRun {
 
   JournalConsole& console_;
   const CloseOptions options_;
-  const JournalUrl url_;
+  JournalUrl url_;
   TransferOptions transfer_;
 };
 
