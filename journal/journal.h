@@ -88,11 +88,6 @@ class JournalWriter {
   virtual void roll() = 0;
   // The next append begins a segment that names this schema, and so do all later segments.
   virtual void set_schema(const SchemaInfo& schema) = 0;
-  // Lets the log take records of that level. Only journal nodes must be asked for it. kRefused: a
-  // node cannot read it; or it does not answer, and `force` is false.
-  virtual kj::Promise<Result<void>> need_level(std::uint32_t /*level*/, bool /*force*/) {
-    return Result<void>();
-  }
 
   // Waits for the appends that are under way, and marks the log's end as durable.
   virtual kj::Promise<Result<void>> close() = 0;

@@ -31,8 +31,6 @@ constexpr std::chrono::nanoseconds hold_of(std::uint64_t ms) {
 constexpr std::chrono::nanoseconds report_interval(std::chrono::nanoseconds lease) {
   return std::chrono::milliseconds(lease < kLease ? 100 : 200);
 }
-// A replica of an older level needs the shorter interval.
-inline constexpr std::uint32_t kSlowReportsLevel = 5;
 
 // Waits are made for kLease. This is one after which a writer or a connection is given up: it lasts
 // as long as a longer lease.

@@ -47,6 +47,7 @@ struct CopyState @0xe1a94c7b35d2f806 {
   imageBytes @20 :UInt64;       # of the image that the copy takes in now; 0: it takes none
   imageBytesCome @21 :UInt64;   # of these
   imageSteps @22 :UInt64;       # pieces of that image that were written or read back
+  isAfterOldestPeer @23 :Bool;  # the node is newer than 0.8.0; false: only NodeFacts tell its release
 }
 
 # One replica of a state machine, as it speaks of itself.
@@ -74,10 +75,11 @@ struct Replica @0x9082e991caacc623 {
   votersReached @20 :UInt64;    # the voters that answer its large messages now: a bit for each, in the order of the configuration
   arbiter @21 :ArbiterView;     # absent: it has no arbiter
   checkedSections @22 :List(UInt64);  # beside checkedState: a digest for each section with records, ascending
-  program @23 :Program;         # absent: the replica, or a node between, is older than level 4
-  background @24 :List(BackgroundWork);  # absent: the replica, or a node between, is too old
-  readiness @25 :Readiness;     # absent: the same
-  health @26 :Health;           # absent: the same
+  program @23 :Program;         # this and the next three may be absent in a stored heartbeat object
+  background @24 :List(BackgroundWork);
+  readiness @25 :Readiness;
+  health @26 :Health;
+  isEngine @27 :Bool;           # it leads for one term, and is never a standby
 }
 
 # What a replica tells of its own disks, its memory, and the writes that its journal does not take.
@@ -103,8 +105,8 @@ struct Readiness @0xe7b4a2c95d16f083 {
   listens @2 :Bool;             # for submissions, at its address
   certificateEndS @3 :UInt64;   # since 1970; 0: it has no certificate
   arbiterTriedUs @4 :UInt64;    # when the last look at its arbiter began that was answered
-  clients @5 :UInt32;           # open connections at its address; 0 before 0.5.0
-  memoryPercent @6 :UInt8;      # that its process uses of its nearest limit; 0 before 0.7.0
+  clients @5 :UInt32;           # open connections at its address
+  unused @6 :UInt8;
   waitCause @7 :Text;           # where it has kept callers waiting in the last minute
   leaseDelay @8 :Text;          # of the leader: how late leases have ended in that time, and why
 
@@ -148,8 +150,8 @@ struct RollCall @0xc6746153971de55b {
   copy @0 :CopyState;
   replicas @1 :List(Replica);
   gone @2 :List(Replica);       # those that were connected within the last day, each with the time when it left
-  tryNumber @3 :UInt64;         # a change asks the replica for a new try as a writer; 0: the node never asks
-  verdict @4 :Text;             # why the node cannot store; empty: it can; absent: it does not tell
+  tryNumber @3 :UInt64;         # a change asks the replica for a new try as a writer
+  verdict @4 :Text;             # why the node cannot store; empty: it can; absent in a roll call for a replica
   lacksImage @5 :Bool;          # no good image reaches the start of its purged log, or a segment after the image is lost
 }
 
@@ -211,7 +213,7 @@ struct NodeFacts @0xf0c6d92a4e8b1735 {
   version @1 :Text;
   boot @2 :Id;
   journals @3 :List(Text);
-  level @4 :UInt32;             # the highest level of a log that this node reads; 0 is level 1
+  level @4 :UInt32;             # the highest level of a log that this node reads
 }
 
 struct Segment @0xd2b80e6f17c5a943 {

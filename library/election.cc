@@ -11,7 +11,6 @@
 #include "base/result.h"
 #include "base/tick.h"
 #include "editlog/format/log_level.h"
-#include "journal/health/health_findings.h"
 #include "journal/quorum/election_aids.h"
 #include "varve/version.h"
 
@@ -71,11 +70,8 @@ bool has_far_more_clients(const wire::ReplicaInfo& one, const wire::ReplicaInfo&
 }
 
 // The standbys that have far fewer clients than another one of their priority, as after a restart.
-// All replicas must find the same ones, and a release below kTimersLevel counts no clients.
 std::set<Uuid> short_of_clients(std::vector<wire::ReplicaInfo> table) {
   std::erase_if(table, [](const auto& one) { return one.role != wire::ReplicaRole::kStandby; });
-  if (std::ranges::any_of(table, [](const auto& one) { return one.level < kTimersLevel; }))
-    return {};
   std::set<Uuid> found;
   for (const wire::ReplicaInfo& one : table)
     for (const wire::ReplicaInfo& other : table)
@@ -131,7 +127,6 @@ wire::ReplicaInfo Election::self() const {
   self.background = core_.background();
   self.readiness = readiness();
   self.health = core_.health();
-  self.readiness.memory_percent = memory_percent_of(self.health);  // for nodes and tools of 0.7.0
   self.readiness.wait_cause = core_.wait_cause();
   self.readiness.lease_delay = core_.lease_delay();
   std::optional<Error> problem = core_.unfit();  // also when it is closed

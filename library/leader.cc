@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/patience.h"
 #include "base/result.h"
-#include "editlog/format/log_level.h"
 #include "journal/lost_journal.h"
 #include "journal/wire/reported_commits.h"
 #include "library/state/state_recovery.h"
@@ -143,7 +142,6 @@ void Leader::begin_timers() {
       seams_, state_.machine(),
       TermTimers::Term{
           .hold = hold(),
-          .allow_expiries = [this] { return allow_expiries(); },
           .commit =
               [this](std::string record) {
                 return apply_record(FrameKind::kExpiry, std::move(record));
@@ -157,16 +155,6 @@ void Leader::begin_timers() {
                   all.push_back({other.name, other.readiness.wait_cause});
                 return all;
               }});
-}
-
-// Members and replicas that are down do not count, because they would hold up each expiry.
-kj::Promise<Result<void>> Leader::allow_expiries() {
-  for (const wire::ReplicaInfo& other : owner_.others())
-    if (other.level < kTimersLevel && other.role != wire::ReplicaRole::kUnfit)
-      return Result<void>(
-          fail(ErrorCode::kRefused,
-               fmt::format("the replica {} has a version of Varve before 0.5.0", other.name)));
-  return writer_->need_level(kTimersLevel, true);
 }
 
 kj::Promise<Result<void>> Leader::advance_timers(std::chrono::nanoseconds by) {

@@ -89,7 +89,6 @@ class Leader final : public EngineCore,
   Task<Result<void>> until_stalled();
   Task<void> rescue_state();
   void begin_timers();
-  kj::Promise<Result<void>> allow_expiries();
   Task<void> tell_all();
   Task<Result<void>> seal();
 

@@ -50,7 +50,7 @@ bool ProgramUpgrade::all_can_clear_residue(bool force) const {
 }
 
 // Commits a checkpoint record that makes all replicas clear their residue (R100). Does nothing
-// while an older replica cannot do that; a later finalize() then commits the record.
+// while another replica's program cannot do that; a later finalize() then commits the record.
 Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
   if (!program_.residue().matters() || program_.residue().clears()) co_return ok();
   co_await hear_of_the_others();
@@ -129,7 +129,6 @@ void ProgramUpgrade::put_schema_in_force() {
 
 Task<Result<TxId>> ProgramUpgrade::raise_version(bool force) {
   CO_TRY(check_all_can_follow(force));
-  CO_TRY(co_await log_.writer().need_level(kProgramLevel, force));
   const ProgramVersion record{program_.versions().newest,
                               program_.has_transactions() ? program_.version() : 0};
   co_return co_await log_.apply_record(FrameKind::kProgramVersion, encode(record));

@@ -93,7 +93,7 @@ Task<void> ServingReplica::report_load() {
     const std::optional<ReplicaConnections::Leading> leader = lines_->leader();
     lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
                         has_callers ? std::optional(now) : std::nullopt);
-    if (!leader || !leader->has_calls_and_watches || leader->channel.unsent_bytes() > 0) continue;
+    if (!leader || leader->channel.unsent_bytes() > 0) continue;
     told += load.turned_away;
     if (std::exchange(owes_report, has_callers) || has_callers)
       submit_wire::send(leader->channel,

@@ -14,7 +14,7 @@
 namespace varve {
 
 // The application protocol (ALPN) of a peer that only asks which authorities the server has in use,
-// with its length in front. A server selects no other protocol, and one of 0.3.0 selects none.
+// with its length in front. A server selects no other protocol.
 inline constexpr std::string_view kTrustProtocol = "\013varve-trust";
 
 // The texts are the contents of `files`, in PEM. An error names the file that is wrong.

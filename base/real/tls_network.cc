@@ -295,11 +295,10 @@ Trust TlsNetwork::trust() const {
   return peers_->authorities->trust(whole_seconds(clock_.wall_us()));
 }
 
-kj::Promise<Result<std::optional<Trust>>> TlsNetwork::trust_of(const std::string& address) {
-  using Told = Result<std::optional<Trust>>;
+kj::Promise<Result<Trust>> TlsNetwork::trust_of(const std::string& address) {
+  using Told = Result<Trust>;
   const auto decode = [this](const kj::String& answer) -> Told {
     const std::string pem(answer.begin(), answer.size());
-    if (pem.empty()) return std::optional<Trust>();
     if (!pem.ends_with(kEndOfTrust)) return fail(ErrorCode::kClosed, "the answer is truncated");
     ASSIGN_OR_RETURN(const Authorities authorities, Authorities::read(pem));
     return authorities.trust(whole_seconds(clock_.wall_us()));

@@ -96,10 +96,9 @@ class TlsNetwork final : public Network {
   // holds up another.
   kj::Promise<kj::Own<Listener>> listen(std::string address) override;
 
-  // Of the authorities in use here, and of those at a server. Nullopt: the server is of 0.3.0 or
-  // older, and reads no revocation list. Only the handshake has a timeout.
+  // Of the authorities in use here, and of those at a server. Only the handshake has a timeout.
   Trust trust() const;
-  kj::Promise<Result<std::optional<Trust>>> trust_of(const std::string& address);
+  kj::Promise<Result<Trust>> trust_of(const std::string& address);
 
   // Incoming connections that failed in the handshake. Any thread.
   std::uint64_t refused() const { return *refused_; }

@@ -15,10 +15,9 @@ namespace varve {
 
 // A log that has named a ballot has at least this level (docs/internals/protocol.md, R66).
 inline constexpr std::uint32_t kBallotLevel = 3;
-// The same for a quorum's log with a version of the user's program (R85).
-inline constexpr std::uint32_t kProgramLevel = 4;
-// The same with an expiry. Only a leader whose state has a timer raises a log to this level.
-inline constexpr std::uint32_t kTimersLevel = 5;
+// Each release that may run beside this one reads this level, which has all kinds of records. A new
+// quorum begins at this level, and a leader raises an older log to it when its term begins.
+inline constexpr std::uint32_t kBaseLevel = 5;
 
 // The highest that this version reads.
 std::uint32_t newest_level();

@@ -65,9 +65,6 @@ Result<void> QuorumWatch::keep_lease(std::chrono::milliseconds lease) {
     const FoundReplica* leader = findings.leader();
     if (leader == nullptr) return Result<void>(fail(ErrorCode::kBusy, "nobody leads"));
     if (lease_of(findings.configuration) == lease) return ok();
-    const std::vector<std::string> too_old = findings.who_cannot_read(kLeaseLevel);
-    if (findings.configuration.level < kLeaseLevel && !too_old.empty())
-      return Result<void>(fail(ErrorCode::kRefused, too_old.front()));
     return set_lease(loop_->seams(), findings.identity(), leader->node, lease);
   });
 }

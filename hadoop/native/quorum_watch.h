@@ -33,8 +33,7 @@ class QuorumWatch {
 
   Result<QuorumGauges> gauges(const std::string& node);
 
-  // Sets the journal's lease, if it has another one. kRefused: a node or a replica is too old for
-  // that. kBusy: the nodes know of no leader yet.
+  // Sets the journal's lease, if it has another one. kBusy: the nodes know of no leader yet.
   Result<void> keep_lease(std::chrono::milliseconds lease);
 
  private:

@@ -2,5 +2,5 @@
 #pragma once
 
 #define VARVE_VERSION "0.8.0"
-// For comparisons: #if VARVE_VERSION_NUMBER >= 200 asks for 0.2.0.
+// For comparisons: #if VARVE_VERSION_NUMBER >= 10200 asks for 1.2.0.
 #define VARVE_VERSION_NUMBER 800  // major * 10000 + minor * 100 + patch

@@ -11,8 +11,8 @@
 // Threads: the function is called as the completion of a query is. Dropping the watch waits for a
 //          call on another thread, and no call follows. The function itself may drop the watch.
 // Errors:  kBusy says once that no replica serves the watch now, and the watch goes on. Any other
-//          error is the last call: an error of a query, or kRefused when each replica is too old or
-//          has too many watches.
+//          error is the last call: an error of a query, or kRefused when each replica has too
+//          many watches.
 #pragma once
 
 #include <chrono>

@@ -11,6 +11,7 @@
 #include "base/host_port.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "editlog/format/log_level.h"
 #include "journal/lease_setting.h"
 #include "journal/log_membership.h"
 #include "journal/wire/node_connection.h"
@@ -23,7 +24,6 @@ struct Host {
   std::string address;
   kj::Own<NodeConnection> connection;
   std::optional<wire::CopyState> copy;
-  std::uint32_t level = 0;  // the highest level of a log that it reads
 };
 
 Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
@@ -43,10 +43,8 @@ Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
     if (const auto* copy = std::get_if<wire::CopyState>(&host.connection->opened())) {
       host.copy = *copy;
       boot = copy->boot;
-      host.level = copy->level;
     } else if (const auto* facts = std::get_if<wire::NodeFacts>(&host.connection->opened())) {
       boot = facts->boot;
-      host.level = facts->level;
     }
     if (!boots.insert(boot).second)
       co_return fail(
@@ -96,16 +94,8 @@ Result<std::optional<wire::CopyState>> begun_before(const std::vector<Host>& hos
 
 // `begun`: an earlier run has made the configuration, so it cannot change.
 Result<Configuration> with_planned_lease(Configuration configuration, const FormatPlan& plan,
-                                         const std::vector<Host>& hosts, bool begun) {
+                                         bool begun) {
   if (plan.lease.count() == 0) return configuration;
-  for (const Host& host : hosts)
-    if (host.level < kLeaseLevel)
-      return fail(
-          ErrorCode::kRefused,
-          fmt::format(
-              "formatting: the version at {} cannot keep a journal with an election timeout of "
-              "its own: update it first",
-              host.address));
   if (!begun) return with_lease(std::move(configuration), plan.lease);
   if (lease_of(configuration) == plan.lease) return configuration;
   return fail(
@@ -126,16 +116,17 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
   wire::FormatRequest request;
   if (begun) {
     CO_ASSIGN_OR_RETURN(configuration, decode_configuration(as_bytes(begun->start.configuration)));
-    CO_ASSIGN_OR_RETURN(configuration, with_planned_lease(configuration, plan, hosts, true));
+    CO_ASSIGN_OR_RETURN(configuration, with_planned_lease(configuration, plan, true));
     request.namespace_id = begun->namespace_id;
     request.lineage = begun->lineage;
     request.start = begun->start;
   } else {
     configuration.min_copies = plan.min_copies;
+    configuration.level = kBaseLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});
-    CO_ASSIGN_OR_RETURN(configuration, with_planned_lease(configuration, plan, hosts, false));
+    CO_ASSIGN_OR_RETURN(configuration, with_planned_lease(configuration, plan, false));
     request.namespace_id = plan.namespace_id.is_nil() ? seams.random.uuid() : plan.namespace_id;
     request.lineage = plan.lineage;
     request.start.configuration = encode(configuration);

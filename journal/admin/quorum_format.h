@@ -26,8 +26,8 @@ struct FormatPlan {
 // Makes an empty copy on every host of `url`, with the same start, and each a voter. Returns the
 // members; then all copies are durable. A second run finishes what an interrupted one began.
 // Errors: kIo, kClosed: a node does not answer (all must); kInvalidArgument: two addresses lead to
-// one node, or the lease is out of range; kRefused: a node is too old for a lease; kExists: a node
-// holds another journal of this name. `watcher` hears of each node; it may be nullptr.
+// one node, or the lease is out of range; kExists: a node holds another journal of this name.
+// `watcher` hears of each node; it may be nullptr.
 Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPlan plan,
                                           std::chrono::nanoseconds patience,
                                           WorkWatcher* watcher = nullptr);

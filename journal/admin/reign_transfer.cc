@@ -70,18 +70,11 @@ Task<Result<void>> raise_level(Seams seams, JournalIdentity journal, std::string
 }
 
 Task<Result<void>> commit_test_record(Seams seams, JournalIdentity journal, std::string node,
-                                      bool is_paused, std::chrono::nanoseconds patience) {
+                                      std::chrono::nanoseconds patience) {
   wire::ChangeRequest wanted;
   wanted.change = wire::RaiseLevel{wire::RaiseLevel::kKeep};
   wanted.force = true;  // the voters stay the same
   wire::Request request = wanted;
-  const Result<wire::Answer> kept = co_await answer_through(seams, journal, node, request, patience);
-  if (kept) co_return ok();
-  if (kept.error().code() != ErrorCode::kRefused) co_return fail(kept.error());
-  if (is_paused)
-    co_return fail(ErrorCode::kRefused, "the writer is older than 0.4.0, and elections are paused");
-  wanted.change = wire::PauseElections{0};
-  request = wanted;
   CO_TRY(co_await answer_through(seams, journal, node, request, patience));
   co_return ok();
 }

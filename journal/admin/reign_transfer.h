@@ -30,16 +30,14 @@ Task<Result<void>> pause_elections(Seams seams, JournalIdentity journal, std::st
 Task<Result<void>> raise_level(Seams seams, JournalIdentity journal, std::string node,
                                std::uint32_t level);
 
-// Sets the journal's lease, and raises the log's level to kLeaseLevel: see raise_level().
-// kInvalidArgument: see check_lease().
+// Sets the journal's election timeout. kInvalidArgument: see check_lease().
 Task<Result<void>> set_lease(Seams seams, JournalIdentity journal, std::string node,
                              std::chrono::milliseconds lease);
 
-// Has the writer commit a record that changes nothing (protocol R93). A writer of 0.3.0 can do that
-// only by ending a pause of the elections, so it is asked only when `is_paused` is false.
+// Has the writer commit a record that changes nothing (protocol R93).
 // kPermission, kRefused: no record can be had.
 Task<Result<void>> commit_test_record(Seams seams, JournalIdentity journal, std::string node,
-                                      bool is_paused, std::chrono::nanoseconds patience);
+                                      std::chrono::nanoseconds patience);
 
 // Returns the active replica's answer, for people. It goes on with the work after `patience`.
 Task<Result<std::string>> order_replica(Seams seams, JournalIdentity journal, std::string node,

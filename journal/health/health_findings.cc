@@ -39,8 +39,9 @@ HealthFinding finding_of_disk(HealthKind kind, const wire::ReplicaDisk& disk) {
           "free some space, or take a larger disk"};
 }
 
-std::vector<HealthFinding> judge_health_with(const wire::ReplicaHealth& health,
-                                             unsigned memory_percent) {
+}  // namespace
+
+std::vector<HealthFinding> judge_health(const wire::ReplicaHealth& health) {
   std::vector<HealthFinding> findings;
   if (!health.write_problem.empty())
     findings.push_back({HealthKind::kWritesRefused,
@@ -53,23 +54,13 @@ std::vector<HealthFinding> judge_health_with(const wire::ReplicaHealth& health,
     findings.push_back(finding_of_disk(kind, *disk));
     break;
   }
-  if (memory_percent >= kMemoryWarningPercent)
+  if (const unsigned memory_percent = memory_percent_of(health);
+      memory_percent >= kMemoryWarningPercent)
     findings.push_back(
         {HealthKind::kMemoryNearlyFull,
          fmt::format("it uses {} % of its limit of memory", memory_percent),
          "all replicas hold the same state: raise the limit on each host, or erase records"});
   return findings;
-}
-
-}  // namespace
-
-std::vector<HealthFinding> judge_health(const wire::ReplicaHealth& health) {
-  return judge_health_with(health, memory_percent_of(health));
-}
-
-std::vector<HealthFinding> judge_health(const wire::ReplicaInfo& replica) {
-  return judge_health_with(replica.health, std::max(memory_percent_of(replica.health),
-                                                    replica.readiness.memory_percent));
 }
 
 std::uint8_t memory_percent_of(const wire::ReplicaHealth& health) {

@@ -30,8 +30,6 @@ struct HealthFinding {
 // Returns at most one finding of each kind, the worst first. Empty: all is well, or nothing is
 // told.
 std::vector<HealthFinding> judge_health(const wire::ReplicaHealth& health);
-// The same. It also judges a report of 0.7.0, which has only the percentage of the memory.
-std::vector<HealthFinding> judge_health(const wire::ReplicaInfo& replica);
 
 // Of the limit, in 0..100. 0 also when the limit is unknown.
 std::uint8_t memory_percent_of(const wire::ReplicaHealth& health);

@@ -15,7 +15,7 @@ void write_problem_family(PrometheusWriter& out, const std::string& name,
   for (const JudgedHealth& one : replicas)
     for (const HealthFinding::Kind kind : HealthFinding::kKinds) {
       const bool has_it = std::ranges::count(one.findings, kind, &HealthFinding::kind) > 0;
-      // A 0 would claim what an older replica has not told.
+      // A 0 would claim what the replica has not measured yet.
       if (!has_it && !one.health.is_told()) continue;
       out.sample({{"journal", one.journal}, {"replica", one.replica}, {"problem", word_for(kind)}},
                  std::uint64_t{has_it ? 1U : 0U});
@@ -42,7 +42,7 @@ void write_health(JsonWriter& json, const wire::ReplicaInfo& replica) {
   json.field("memory_limit_bytes", replica.health.memory_limit_bytes);
   json.key("problems");
   json.begin_object();
-  for (const HealthFinding& finding : judge_health(replica))
+  for (const HealthFinding& finding : judge_health(replica.health))
     json.field(word_for(finding.kind), finding.text);
   json.end_object();
   json.end_object();
@@ -86,7 +86,7 @@ void write_health(PrometheusWriter& out, const std::vector<ReplicaFindings>& jou
       const wire::ReplicaInfo& info = replica.info;
       // A replica that has restarted may be there twice, and Prometheus refuses a repeated sample.
       if (found.find(info.name) == &replica)
-        all.push_back({found.journal, info.name, info.health, judge_health(info)});
+        all.push_back({found.journal, info.name, info.health, judge_health(info.health)});
     }
   write_health(out, "varve_journal_replica_", all);
 }

@@ -91,7 +91,7 @@ std::vector<CopyFinding> judge_journal(const JournalCopyStatus& journal,
     if (!replica.info.problem.empty())
       all.push_back({false, "replica", replica.info.name + ": " + replica.info.problem});
   for (const FoundReplica& replica : found.replicas)
-    for (const HealthFinding& finding : judge_health(replica.info))
+    for (const HealthFinding& finding : judge_health(replica.info.health))
       all.push_back({false, "replica", replica.info.name + ": " + finding.text});
   for (const WorkFinding& work : journal.background)
     if (work.needs_care())

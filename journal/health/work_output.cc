@@ -42,8 +42,7 @@ void write_work(PrometheusWriter& out, const std::vector<WorkOfJournal>& journal
                   {"work", word_for(work.kind)},
                   {"state", word_for(work.verdict)}},
                  std::uint64_t{1});
-  out.family("varve_journal_replica_background", "gauge",
-             "The same as one replica tells it; an older replica has no sample.");
+  out.family("varve_journal_replica_background", "gauge", "The same as one replica tells it.");
   for (const WorkOfJournal& journal : journals)
     for (const auto& [replica, told] : journal.replicas)
       for (const BackgroundWork& work : told)

@@ -22,6 +22,7 @@
 #include "journal/node/sign_session.h"
 #include "journal/node/upkeep/lost_segments.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/oldest_peer.h"
 #include "journal/wire/outage_log.h"
 #include "journal/writer_name.h"
 
@@ -301,6 +302,10 @@ Task<void> NodeService::serve_signs(HostedJournal& journal, kj::Own<StreamChanne
 Task<void> NodeService::serve_replica(HostedJournal& journal, kj::Own<StreamChannel> channel,
                                       wire::ReplicaInfo replica, const PeerIdentity* peer) {
   const std::string name = replica.name;
+  if (const Result<void> known = check_release_of("the replica " + name, replica.version); !known) {
+    co_await refuse(kj::mv(channel), wire::Refusal::of(known.error()));
+    co_return;
+  }
   if (journal.replicas().has_namesake(replica)) {
     wire::Refusal refusal;
     refusal.code = ErrorCode::kIo;

@@ -25,7 +25,6 @@ ReplicaSession::ReplicaSession(Seams seams, HostedJournal& journal, kj::Own<Stre
       journal_(journal),
       channel_(kj::mv(channel)),
       questions_(*channel_, fmt::format("the replica {}", replica.name)),
-      is_old_(replica.level < kSlowReportsLevel),
       row_(journal.replicas(), std::move(replica), questions_),
       would_take_(std::move(would_take)) {}
 
@@ -80,8 +79,7 @@ Task<Error> ReplicaSession::send_all() {
     channel_->send(control_head(StreamKind::kRollCall), wire::encode(call));
     co_await channel_->when_unsent_below(kNewsBytesMax);
     if (has_news) co_await seams_.clock.after(kNewsPause);
-    const std::chrono::nanoseconds interval =
-        report_interval(is_old_ ? std::chrono::nanoseconds(0) : journal_.lease_time());
+    const std::chrono::nanoseconds interval = report_interval(journal_.lease_time());
     if (journal_.news() == news)
       co_await journal_.when_news().exclusiveJoin(at_tick_within(seams_.clock, interval));
   }

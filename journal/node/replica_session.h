@@ -39,7 +39,6 @@ class ReplicaSession {
   HostedJournal& journal_;
   kj::Own<StreamChannel> channel_;
   PassedQuestions questions_;
-  const bool is_old_;  // see kSlowReportsLevel
   ReplicaTable::Row row_;
   const std::function<bool()> would_take_;
   std::uint64_t changes_ = 1;  // of what decides a try as a writer

@@ -78,9 +78,7 @@ Task<Result<bool>> OwnNode::offer(ImageDirectory& own, ImageInfo image) {
     is_stored = is_stored || answer.has_value();
     if (!answer && answer.error().code() == ErrorCode::kDamaged) refused_ = image.txid;
   }
-  if (!is_stored) co_return false;
-  // A node of an earlier release knows no link, and has taken a copy.
-  co_return co_await folder->may_have_other_names(image_name(image.txid));
+  co_return is_stored;
 }
 
 }  // namespace varve

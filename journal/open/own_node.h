@@ -1,8 +1,7 @@
 // The journal node in whose directory a replica has its images. The two pass files by hard links,
 // so the host keeps each image once (protocol R120).
 //
-// A link lasts only for one load or one handover. Releases up to 0.5.0 shorten an old image before
-// they remove it, so after a rollback a lasting link would lose its content.
+// A link lasts only for one load or one handover, so that the node's purge frees the space.
 //
 // Threads: the event loop's.
 #pragma once

@@ -1,7 +1,6 @@
 #include "journal/quorum/ballot_keeper.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +8,6 @@
 
 #include "base/check.h"
 #include "base/tick.h"
-#include "editlog/format/log_level.h"
 #include "journal/directory_member.h"
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
@@ -146,33 +144,14 @@ Task<bool> BallotKeeper::frame_next_record() {
 
 Task<Uuid> BallotKeeper::make_ballot(Configuration pair) {
   if (arbiter_ == nullptr || !is_pair(pair)) co_return Uuid();
-  const std::string obstacle = obstacle_to_ballot(pair);
+  std::string obstacle;
+  if (pair.min_copies > 1)
+    obstacle = fmt::format("the arbiter is not used: this journal needs {} copies of each frame",
+                           pair.min_copies);
   arbiter_->set_obstacle(obstacle);
   if (!obstacle.empty()) co_return Uuid();
   const Result<Uuid> made = co_await arbiter_->make_ballot(pair, log_.epoch());
   co_return made.value_or(Uuid());
-}
-
-// Why the writer must not create a ballot; empty: nothing prevents it. The first ballot raises the
-// feature version, so all members and all replicas of the last day must read that version (R66).
-std::string BallotKeeper::obstacle_to_ballot(const Configuration& pair) const {
-  if (pair.min_copies > 1)
-    return fmt::format("the arbiter is not used: this journal needs {} copies of each frame",
-                       pair.min_copies);
-  if (level_of(pair) >= kBallotLevel) return "";
-  std::vector<std::string> older;
-  for (const auto& member : members_.all())
-    if (member->level_read() < kBallotLevel) older.push_back(member->member().address);
-  if (aids_ != nullptr) {
-    const auto replicas = aids_->replicas_of_last_day();
-    if (!replicas) return "the arbiter is not used yet: no node has said which replicas there are";
-    for (const wire::ReplicaInfo& replica : *replicas)
-      if (replica.level < kBallotLevel) older.push_back(replica.name);
-  }
-  if (older.empty()) return "";
-  return fmt::format(
-      "the arbiter is not used yet: it needs feature version {}; start or upgrade {}", kBallotLevel,
-      fmt::join(older, ", "));
 }
 
 }  // namespace varve

@@ -28,15 +28,10 @@ class ElectionAids;
 
 class BallotKeeper {
  public:
-  // `arbiter` and `aids` may be null. All arguments must outlive the keeper.
+  // `arbiter` may be null. All arguments must outlive the keeper.
   BallotKeeper(Seams seams, QuorumMembers& members, ConfigurationChanges& changes,
-               ConfigurationLog& log, Arbiter* arbiter, const ElectionAids* aids)
-      : seams_(seams),
-        members_(members),
-        changes_(changes),
-        log_(log),
-        arbiter_(arbiter),
-        aids_(aids) {}
+               ConfigurationLog& log, Arbiter* arbiter)
+      : seams_(seams), members_(members), changes_(changes), log_(log), arbiter_(arbiter) {}
   ~BallotKeeper() noexcept(false);
 
   // Call when `members` has its first configuration. If there is then neither an arbiter nor a
@@ -68,14 +63,12 @@ class BallotKeeper {
   bool is_away(const MemberReplication& voter, const VoterLags& lags) const;
   Task<void> tend();
   Task<bool> frame_next_record();
-  std::string obstacle_to_ballot(const Configuration& pair) const;
 
   Seams seams_;
   QuorumMembers& members_;
   ConfigurationChanges& changes_;
   ConfigurationLog& log_;
   Arbiter* const arbiter_;
-  const ElectionAids* const aids_;
   Uuid watched_;                   // the ballot under which lags_ were measured
   std::array<VoterLags, 2> lags_;  // in the order of the configuration
   bool tending_ = false;

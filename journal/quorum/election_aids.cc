@@ -78,13 +78,6 @@ std::vector<wire::ReplicaInfo> ElectionAids::replicas() const {
   return links_.replicas();
 }
 
-std::optional<std::vector<wire::ReplicaInfo>> ElectionAids::replicas_of_last_day() const {
-  std::optional<std::vector<wire::ReplicaInfo>> all = links_.away();
-  if (all)
-    for (wire::ReplicaInfo& replica : links_.replicas()) all->push_back(std::move(replica));
-  return all;
-}
-
 const std::shared_ptr<Arbiter>& ElectionAids::arbiter() const {
   return links_.arbiter();
 }

@@ -54,8 +54,6 @@ class ElectionAids {
   wire::Reach reach() const;
   // As ReplicaLinks::replicas().
   std::vector<wire::ReplicaInfo> replicas() const;
-  // The live replicas, and those of ReplicaLinks::away().
-  std::optional<std::vector<wire::ReplicaInfo>> replicas_of_last_day() const;
   // Null when the replica has no arbiter.
   const std::shared_ptr<Arbiter>& arbiter() const;
   // An idle control connection to the node at that address, or null.

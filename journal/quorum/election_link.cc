@@ -107,14 +107,12 @@ Task<Error> ElectionLink::keep_trying() {
       last_try_ = {WriterTry::End::kRefused, began, taken.error().text()};
     tell();
     co_await seams_.clock.after(kWriterTryInterval);
-    // A node of 0.3.0 never asks for a try, so its tries go on.
-    while (taken && heard_->try_number != 0 && reasons() == tried_for &&
-           seams_.clock.now() < began + kWriterTryAgeMax)
+    while (taken && reasons() == tried_for && seams_.clock.now() < began + kWriterTryAgeMax)
       co_await heard_news_.wait();
   }
 }
 
-// A node of any version looks at the certificate, at its free connections, at the rights and at
+// A node looks at the certificate, at its free connections, at the rights and at
 // the journal. Only then does it refuse epoch 0 as an invalid argument, and it changes nothing.
 Task<Result<void>> ElectionLink::try_as_writer() {
   wire::Open open = wire::Open::of(journal_, wire::OpenAppend());

@@ -56,7 +56,7 @@ WriterTry ElectionLinks::try_at(const Member& voter, const ElectionLink& link) c
   const wire::RollCall* said = link.heard_within(kEver);
   if (said != nullptr && said->copy.disk != voter.disk)
     return {WriterTry::End::kAway, {}, voter.address + " has another disk than the member"};
-  if (said != nullptr && std::max(said->copy.level, 1U) < level_of(members_))
+  if (said != nullptr && said->copy.level < level_of(members_))
     return {WriterTry::End::kRefused,
             {},
             fmt::format("{} is too old for a log of feature version {}", voter.address,
@@ -243,15 +243,7 @@ std::vector<wire::ReplicaInfo> ElectionLinks::replicas() const {
     if (said == nullptr) continue;
     for (const wire::ReplicaInfo& replica : said->replicas) {
       const auto [known, is_new] = newest.try_emplace(replica.id, replica);
-      if (is_new) continue;
-      // An older node leaves the program and the readiness out.
-      const wire::ProgramInfo before = known->second.program;
-      const wire::Readiness readiness = known->second.readiness;
-      if (replica.is_newer_than(known->second)) known->second = replica;
-      if (!known->second.readiness.is_told())
-        known->second.readiness = readiness.is_told() ? readiness : replica.readiness;
-      if (!known->second.program.is_told())
-        known->second.program = before.is_told() ? before : replica.program;
+      if (!is_new && replica.is_newer_than(known->second)) known->second = replica;
     }
   }
   std::vector<wire::ReplicaInfo> all;

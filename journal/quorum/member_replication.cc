@@ -101,7 +101,6 @@ Task<Error> MemberReplication::connect() {
   if (lost_because_) co_return refuse(state->disk, *lost_because_);
   unreachable_ = false;
   outage_.note_connection();
-  level_read_ = state->level;
   session_ =
       kj::heap<MemberSession>(seams_, log_, member_, progress_, options_, kj::mv(opened->channel));
   auto matched = session_->match(*state);

@@ -79,8 +79,6 @@ class MemberReplication {
   bool unreachable() const { return unreachable_; }
   // Its disk has no room for the next segment.
   bool is_full() const { return progress_.is_full && !unreachable_; }
-  // The highest level of a log that the member reads; 0: it has not answered yet.
-  std::uint32_t level_read() const { return level_read_; }
   // Why the member does not keep up, for people; empty when it does.
   const std::string& problem() const { return progress_.problem; }
 
@@ -103,7 +101,6 @@ class MemberReplication {
   std::chrono::nanoseconds retry_;  // between attempts to connect
   bool unreachable_ = false;
   bool is_removed_ = false;
-  std::uint32_t level_read_ = 0;
   OutageLog outage_;
   kj::Own<MemberSession> session_;
   kj::Own<MemberSigns> signs_;  // null: nobody asks whether the reign holds

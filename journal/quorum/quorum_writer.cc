@@ -10,13 +10,13 @@
 #include "base/patience.h"
 #include "base/result.h"
 #include "base/tick.h"
+#include "editlog/format/log_level.h"
 #include "editlog/format/segment_format.h"
 #include "editlog/format/txid_limit.h"
 #include "journal/lease_times.h"
 #include "journal/outcome.h"
 #include "journal/quorum/commit_rule.h"
 #include "journal/quorum/election_aids.h"
-#include "journal/quorum/level_raise.h"
 
 namespace varve {
 namespace {
@@ -49,7 +49,7 @@ QuorumWriter::QuorumWriter(Seams seams, WonReign reign, QuorumWriterOptions opti
       notice_(seams.clock, [this] { members_.wake(); }),
       changes_(seams, members_, *this),
       members_(seams, *this, options_.replication),
-      keeper_(seams, members_, changes_, *this, options_.arbiter, options_.aids) {
+      keeper_(seams, members_, changes_, *this, options_.arbiter) {
   auto paf = kj::newPromiseAndFulfiller<Error>();
   over_fulfiller_ = kj::mv(paf.fulfiller);
   over_promise_ = paf.promise.fork();
@@ -70,7 +70,12 @@ Task<Result<void>> QuorumWriter::begin() {
   kj::Promise<Result<FramePtr>> started = append_control(FrameKind::kEpochStart, std::move(body));
   auto frame = co_await kj::mv(started);
   if (!frame) co_return fail(frame.error().within(fmt::format("starting epoch {}", epoch().value)));
-  co_return ok();
+  // A command writes no record that needs the level, and leaves the configuration as it is.
+  if (options_.is_command || level_of(configuration()) >= kBaseLevel) co_return ok();
+  wire::ChangeRequest raise;
+  raise.change = wire::RaiseLevel{kBaseLevel};
+  raise.force = true;  // the voters stay the same
+  co_return co_await changes_.change(raise);
 }
 
 bool QuorumWriter::avoids(const std::string& address) const {
@@ -175,10 +180,6 @@ void QuorumWriter::adopt(Configuration next) {
   introduction_.configuration = encode(next);
   members_.adopt(std::move(next));
   on_heard();  // by the voters of this configuration, before any of them knows it
-}
-
-kj::Promise<Result<void>> QuorumWriter::need_level(std::uint32_t level, bool force) {
-  return raise_level_for_record(seams_.clock, members_, changes_, level, force);
 }
 
 // --- Committing ---

@@ -80,7 +80,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
     schema_ = schema;
     framer_.set_schema(schema);
   }
-  kj::Promise<Result<void>> need_level(std::uint32_t level, bool force) override;
   kj::Promise<Result<void>> close() override { return do_close(); }
 
   // See ConfigurationChanges.

@@ -17,12 +17,6 @@
 namespace varve {
 namespace {
 
-// An older node leaves some out. One that leaves the program out passes no order on.
-int parts_told(const wire::ReplicaInfo& replica) {
-  return (replica.program.is_told() ? 1 : 0) + (replica.background.empty() ? 0 : 1) +
-         (replica.readiness.is_told() ? 1 : 0);
-}
-
 // The member whose disk answers at the address of another member; nullptr in each other case. No
 // writer counts that disk.
 const Member* owner_of_swapped_disk(const QuorumFindings& findings, const NodeFinding& node) {
@@ -72,9 +66,7 @@ std::vector<FoundReplica> merged_replicas(const std::vector<NodeFinding>& nodes)
     if (!node.state) continue;  // its replicas are those of another journal
     for (const wire::ReplicaInfo& replica : node.replicas) {
       FoundReplica& known = newest[replica.id];
-      const bool says_more = parts_told(replica) > parts_told(known.info);
-      const bool says_less = parts_told(replica) < parts_told(known.info);
-      if (known.node.empty() || says_more || (!says_less && replica.is_newer_than(known.info)))
+      if (known.node.empty() || replica.is_newer_than(known.info))
         known = {replica, node.address, std::move(known.disks)};
       known.disks.push_back(node.state->disk);
     }
@@ -92,8 +84,7 @@ std::vector<wire::ReplicaInfo> gone_replicas(const std::vector<FoundReplica>& he
   for (const NodeFinding& node : nodes)
     for (const wire::ReplicaInfo& replica : node.gone)
       if (node.state &&
-          std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }) &&
-          parts_told(replica) >= parts_told(gone[replica.name]))
+          std::ranges::none_of(here, [&](const auto& r) { return r.info.name == replica.name; }))
         gone[replica.name] = replica;
   std::vector<wire::ReplicaInfo> all;
   for (auto& [name, replica] : gone) all.push_back(std::move(replica));
@@ -139,10 +130,7 @@ const FoundReplica* ReplicaFindings::find(const std::string& name) const {
   return found == replicas.end() ? nullptr : &*found;
 }
 
-// Without nodes its note is the try, also that of an older version.
 bool ReplicaFindings::can_take_over(const wire::ReplicaInfo& replica) const {
-  if (!has_members() && !replica.readiness.is_told())
-    return replica.role == wire::ReplicaRole::kStandby;
   return replica.can_take_over() && (!has_members() || !redundancy().why_it_stops());
 }
 
@@ -191,7 +179,7 @@ Error ReplicaFindings::why_nobody_leads() const {
   if (answering - hearing < majority)
     return Error(ErrorCode::kBusy,
                  fmt::format("the nodes hear a writer ({}), and have no report of an active "
-                             "replica: it is an Engine, or a replica whose reports do not arrive",
+                             "replica: it is a command, or its reports do not arrive",
                              writer));
   if (replicas.empty())
     return Error(ErrorCode::kNotFound, "no replica is connected to the journal nodes");

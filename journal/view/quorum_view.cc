@@ -158,8 +158,7 @@ class QuorumFrames final : public FrameReader {
 
   Task<Result<void>> take(const RemoteLog::Copy& copy, std::vector<FrameView>& frames) {
     if (stream_.get() == nullptr) {
-      // Ask the node to skip the frames before `first_`. A node of an older release still sends
-      // them.
+      // Ask the node to skip the frames before `first_`.
       std::vector<LogPosition> after(1, at_);
       if (first_ > at_.txid.next()) after.push_back(any_frame_at(TxId{first_.value - 1}));
       const LogPosition only_committed;

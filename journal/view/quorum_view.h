@@ -39,7 +39,6 @@ Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
 
 // Returns the position of the last frame before the segment that holds `txid`. A txid above the log
 // means the newest segment. nullopt: that segment is the first one, or no node gives the position.
-// A node of 0.3.0 never gives it.
 Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid);
 
 }  // namespace varve

@@ -1,6 +1,6 @@
 // The request that a node removes its copy of a closed journal. It is a purge of all txids in epoch
 // 0, which no writer has, and names the copy by its disk id. A client sends it on a connection to
-// the node itself. Nodes up to 0.7.0 answer that they have no such journal.
+// the node itself.
 #pragma once
 
 #include <cstdint>

@@ -18,7 +18,7 @@
 
 namespace varve {
 
-// In `after`, it stands for any frame that ends at this txid. A node of 0.3.0 or older holds none.
+// In `after`, it stands for any frame that ends at this txid.
 inline LogPosition any_frame_at(TxId txid) {
   LogPosition position;
   position.txid = txid;

@@ -9,6 +9,7 @@
 #include "base/kj_error.h"
 #include "base/known_addresses.h"
 #include "base/result.h"
+#include "journal/wire/oldest_peer.h"
 
 namespace varve {
 namespace {
@@ -40,6 +41,14 @@ Task<Result<OpenedConnection>> do_open(Seams seams, std::string address, wire::O
         ErrorCode::kDamaged,
         fmt::format("{} answered the opening of a connection with something else", address));
   CO_ASSIGN_OR_RETURN(connection.opened, wire::decode_opened(answer.control()));
+  if (const auto* facts = std::get_if<wire::NodeFacts>(&connection.opened))
+    CO_TRY(check_release_of("the journal node " + address, facts->version));
+  // An opening without a journal gets the NodeFacts, and so the check above.
+  if (const auto* copy = std::get_if<wire::CopyState>(&connection.opened);
+      copy != nullptr && !copy->is_after_oldest_peer && !open.journal.empty()) {
+    wire::Open the_node;
+    CO_TRY(co_await do_open(seams, address, std::move(the_node)));
+  }
   co_return kj::mv(connection);
 }
 

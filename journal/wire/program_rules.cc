@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "editlog/format/log_level.h"
 
 namespace varve {
 namespace {
@@ -15,10 +14,6 @@ namespace {
 std::string why_left_behind(const wire::ProgramInfo& active, const wire::ReplicaInfo& replica) {
   const wire::ProgramInfo& program = replica.program;
   const bool raises = active.newest > active.version;
-  if (replica.level < kProgramLevel) return "has an older version of Varve";
-  // Older journal nodes do not pass on a replica's schema. That need not block a change of schema,
-  // because a replica stops by itself before a transaction that it does not understand (R82).
-  if (!program.is_told()) return raises ? "is connected only to older journal nodes" : "";
   if (raises && (active.newest < program.oldest || active.newest > program.newest))
     return fmt::format("cannot run version {}", active.newest);
   if (active.schema != active.schema_in_force && program.schema != active.schema)

@@ -21,7 +21,7 @@ struct ReplicaDisk {
   bool operator==(const ReplicaDisk&) const = default;
 };
 
-// All of it is empty if the replica, or a node that has passed its report on, is older than 0.8.0.
+// All of it is empty until the replica has first measured its host.
 struct ReplicaHealth {
   std::vector<ReplicaDisk> disks{};  // at most one for each use
   // The limit that the process is nearest to, and what counts against that limit. 0: unknown.

@@ -20,7 +20,7 @@ inline bool asks_about_start(const wire::OpenReadImage& request) {
 }
 
 // Errors: kDamaged: the copy has lost files or frames. kBusy: its files were restored from a copy,
-// and its tail is unknown. kNotFound: the node is too old to tell. And those of open_connection().
+// and its tail is unknown. kNotFound: the node has release 0.8.0. And those of open_connection().
 Task<Result<void>> ask_about_start(Seams seams, std::string address, JournalIdentity journal,
                                    std::chrono::nanoseconds patience);
 

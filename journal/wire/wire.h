@@ -77,6 +77,8 @@ struct CopyState {
   std::uint32_t level = 0;  // the highest level of a log that this node reads
   TxId incoming;  // the last one that a pull has written beside the log; it only shows progress
   IncomingImage image;
+  // False for a node of 0.8.0 or before. Only its NodeFacts tell which of the two it is.
+  bool is_after_oldest_peer = true;
 
   LogPosition end() const { return branches.empty() ? committed : branches.back(); }
 };
@@ -147,7 +149,7 @@ struct ProgramInfo {
   bool can_clear_residue = false;     // its records have unions, and it follows protocol R100
   std::vector<std::string> suspicions{};  // see Status::suspicions
 
-  // False: the replica, or a node that has passed its words on, is older than level 4.
+  // False in the heartbeat object of an Engine of 0.8.0, and in those that older releases left.
   bool is_told() const { return newest > 0; }
   bool operator==(const ProgramInfo&) const = default;
 };
@@ -155,7 +157,7 @@ struct ProgramInfo {
 // clients' way to it.
 struct Readiness {
   // Whether the journal would take its next connection as a writer.
-  enum class AsWriter : std::uint8_t { kUntold, kPending, kTaken, kRefused };
+  enum class AsWriter : std::uint8_t { kPending = 1, kTaken, kRefused };
   struct Voter {
     Uuid disk;
     std::uint64_t tried_us = 0;  // when the try began, by the clock of ReplicaInfo::told_us
@@ -163,19 +165,16 @@ struct Readiness {
     bool operator==(const Voter&) const = default;
   };
 
-  AsWriter as_writer = AsWriter::kUntold;
+  AsWriter as_writer = AsWriter::kPending;
   std::vector<Voter> voters{};          // that have taken its last try
   bool listens = false;                 // for submissions, at its address
   std::uint64_t certificate_end_s = 0;  // since 1970; 0: it has no certificate
   std::uint64_t arbiter_tried_us = 0;   // when the last look began that its arbiter has answered
-  std::uint32_t clients = 0;            // open connections at its address; 0 before 0.5.0
-  std::uint8_t memory_percent = 0;      // that its process uses of its nearest limit; 0: not told
-  // For people, of the last minute (protocol R107). Empty: nothing has waited, or it is not told.
+  std::uint32_t clients = 0;            // open connections at its address
+  // For people, of the last minute (protocol R107). Empty: nothing has waited.
   std::string wait_cause{};   // where this replica has kept callers waiting
   std::string lease_delay{};  // of the leader: how late leases end, and why
 
-  // False: the replica, or a node that has passed its words on, is older than 0.3.0.
-  bool is_told() const { return as_writer != AsWriter::kUntold; }
   bool has_expired(std::uint64_t wall_us) const {
     return certificate_end_s != 0 && certificate_end_s <= wall_us / 1'000'000;
   }
@@ -202,16 +201,18 @@ struct ReplicaInfo {
   std::uint64_t told_us = 0;  // when it said this, by a monotonic clock of its own
   ArbiterView arbiter;
   ProgramInfo program{};
-  // Empty: the replica, or a node that has passed its words on, is too old to tell.
   std::vector<BackgroundWork> background{};
   Readiness readiness{};
   ReplicaHealth health{};
+  // It leads for one term, and is never a standby. Its successor may have the same name, and no
+  // node or store remembers an Engine that has ended.
+  bool is_engine = false;
 
   // It is a standby, and has tried that the journal would take it as the writer.
   bool can_take_over() const {
     return role == ReplicaRole::kStandby && readiness.as_writer == Readiness::AsWriter::kTaken;
   }
-  // Compares two reports of one replica. An older version sends no time, so the rest decides then.
+  // Compares two reports of one replica. A heartbeat object has no time, so the rest decides.
   bool is_newer_than(const ReplicaInfo& other) const {
     return std::tie(told_us, epoch, since_wall_us, applied) >
            std::tie(other.told_us, other.epoch, other.since_wall_us, other.applied);
@@ -224,10 +225,9 @@ struct RollCall {
   std::vector<ReplicaInfo> replicas;
   // Those that were connected within the last day. `since_wall_us`: when it left.
   std::vector<ReplicaInfo> gone;
-  // A change asks the replica for a new try as a writer (protocol R92). 0: the node never asks.
+  // A change asks the replica for a new try as a writer (protocol R92).
   std::uint64_t try_number = 0;
-  // Why the node cannot store (protocol R99); empty: it can. nullopt: the node is older than 0.4.0,
-  // or the roll call is for a replica.
+  // Why the node cannot store (protocol R99); empty: it can. nullopt in a roll call for a replica.
   std::optional<std::string> verdict{};
   // No good image reaches the start of its purged log, or a segment after the image is lost.
   bool lacks_image = false;
@@ -267,7 +267,7 @@ struct NodeFacts {
   std::string version;
   Uuid boot;
   std::vector<std::string> journals;
-  std::uint32_t level = 0;  // the highest level of a log that this node reads; 0 is level 1
+  std::uint32_t level = 0;  // the highest level of a log that this node reads
 };
 // An image on a node.
 struct HeldImage {
@@ -305,8 +305,7 @@ struct PauseElections {
   std::uint32_t seconds = 0;  // 0: they go on
 };
 struct RaiseLevel {
-  // The writer only repeats the configuration, as a test of the nodes (protocol R93). A writer of
-  // 0.3.0 refuses that and changes nothing.
+  // The writer only repeats the configuration, as a test of the nodes (protocol R93).
   static constexpr std::uint32_t kKeep = 0;
 
   std::uint32_t level = 0;  // of the log, from now on

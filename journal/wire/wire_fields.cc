@@ -69,6 +69,7 @@ void put(schema::CopyState::Builder out, const CopyState& state) {
   out.setImageBytes(state.image.bytes);
   out.setImageBytesCome(state.image.bytes_come);
   out.setImageSteps(state.image.steps);
+  out.setIsAfterOldestPeer(state.is_after_oldest_peer);
 }
 
 Uuid get(schema::Id::Reader in) {
@@ -134,6 +135,7 @@ CopyState get(schema::CopyState::Reader in) {
   state.level = in.getLevel();
   state.incoming = TxId{in.getIncoming()};
   state.image = {in.getImageBytes(), in.getImageBytesCome(), in.getImageSteps()};
+  state.is_after_oldest_peer = in.getIsAfterOldestPeer();
   return state;
 }
 
@@ -246,7 +248,6 @@ void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setCertificateEndS(readiness.certificate_end_s);
   out.setArbiterTriedUs(readiness.arbiter_tried_us);
   out.setClients(readiness.clients);
-  out.setMemoryPercent(readiness.memory_percent);
   if (!readiness.wait_cause.empty())
     out.setWaitCause(text_of(readiness.wait_cause.substr(0, kReplicaTextMax)));
   if (!readiness.lease_delay.empty())
@@ -265,7 +266,6 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   readiness.certificate_end_s = in.getCertificateEndS();
   readiness.arbiter_tried_us = in.getArbiterTriedUs();
   readiness.clients = in.getClients();
-  readiness.memory_percent = in.getMemoryPercent();
   readiness.wait_cause = get(in.getWaitCause()).substr(0, kReplicaTextMax);
   readiness.lease_delay = get(in.getLeaseDelay()).substr(0, kReplicaProblemMax);
   return readiness;
@@ -329,7 +329,8 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
     out.setCheckedSections(kj::arrayPtr(sections.data(), sections.size()));
   if (replica.arbiter.state != ArbiterState::kNone) put_arbiter(out.initArbiter(), replica.arbiter);
   if (!replica.background.empty()) put_background(out, replica.background);
-  if (replica.readiness.is_told()) put_readiness(out.initReadiness(), replica.readiness);
+  out.setIsEngine(replica.is_engine);
+  put_readiness(out.initReadiness(), replica.readiness);
   if (replica.health.is_told()) put_health(out.initHealth(), replica.health);
   if (!replica.program.is_told()) return;
   auto program = out.initProgram();
@@ -374,7 +375,8 @@ ReplicaInfo get(schema::Replica::Reader in) {
   replica.told_us = in.getToldUs();
   if (in.hasArbiter()) replica.arbiter = get_arbiter(in.getArbiter());
   replica.background = get_background(in.getBackground());
-  if (in.hasReadiness()) replica.readiness = get_readiness(in.getReadiness());
+  replica.is_engine = in.getIsEngine();
+  replica.readiness = get_readiness(in.getReadiness());
   replica.health = get_health(in.getHealth());
   if (const auto program = in.getProgram(); program.getNewest() > 0)
     replica.program = {program.getOldest(),        program.getNewest(),

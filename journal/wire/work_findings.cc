@@ -36,8 +36,7 @@ const wire::ReplicaInfo* active_teller(const Tellers& there) {
 }
 
 WorkFinding untold_by(const wire::ReplicaInfo& replica, WorkKind kind) {
-  return {kind, WorkVerdict::kUnknown,
-          fmt::format("{}, or a journal node, is too old to tell", teller_name(replica))};
+  return {kind, WorkVerdict::kUnknown, fmt::format("{} does not tell of it", teller_name(replica))};
 }
 
 // Judges work that the active replica's options do not enable. If another replica's options do,

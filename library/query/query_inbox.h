@@ -21,8 +21,8 @@ namespace varve {
 
 struct QueryReads;
 
-// A call without `wanted` asks with this question for the schema of transactions. Before 0.8.0 a
-// replica gives that of calls instead, so the right answer has a number that is no type's.
+// A call without `wanted` asks with this question for the schema of transactions. The answer has
+// a number that is no type's, which tells it from the schema of calls.
 inline constexpr std::string_view kSchemaOfTransactions = "transactions";
 inline constexpr std::uint64_t kIsOfTransactions = 1;
 

@@ -76,7 +76,7 @@ Result<Reply> run_query(const StateMachine& machine, const View& view, const Que
 }
 
 Result<Answer> schema_as_answer(const std::function<SchemaInfo()>& schema_of_program) {
-  TxId answer_type;  // this answer has no txid, and an older client ignores the field
+  TxId answer_type;  // this answer has no txid, so the field carries the type
   const auto ask = [&]() -> Result<Reply> {
     SchemaInfo schema = schema_of_program();
     answer_type.value = schema.answer_type;

@@ -65,7 +65,7 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
   const auto& frozen = dynamic_cast<const FrozenMaps&>(*view);
   for (std::size_t i = 0; i < maps_.size(); i++) {
     std::vector<RecordProducer> parts = frozen.sections.at(i)->parts();
-    // A program with Varve 0.2.0 refuses a required section that it lacks, also an empty one.
+    // An empty section is optional, so a program that lacks this map loads the image.
     SectionInfo info{.id = static_cast<std::uint32_t>(i + 1),
                      .name = maps_[i]->name(),
                      .record_type = maps_[i]->type().getProto().getId(),

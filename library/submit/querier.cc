@@ -110,9 +110,7 @@ void Querier::send() {
   if (unsent_.empty()) return;
   const Replicas replicas = able_replicas();
   if (replicas.empty()) {
-    const Error why = is_for_calls_ && lines_.leader()
-                          ? Error(ErrorCode::kRefused, "calls need a leader with Varve 0.5.0")
-                          : lines_.why_none_serves(purpose_);
+    const Error why = lines_.why_none_serves(purpose_);
     while (why.code() != ErrorCode::kBusy && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
     return;

@@ -110,14 +110,6 @@ void QuerySession::watch(const submit_wire::Queries::One& request,
   wait_for_change(request.number);
 }
 
-void QuerySession::fail_watches(const Error& why) {
-  while (!watches_.empty()) {
-    const std::uint64_t number = watches_.begin()->first;
-    cancel_request(watches_.begin()->second);
-    on_change(number, fail(why));
-  }
-}
-
 void QuerySession::wait_for_change(std::uint64_t number) {
   const auto found = watches_.find(number);
   if (found == watches_.end() || found->second.request != nullptr) return;

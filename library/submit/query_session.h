@@ -42,8 +42,6 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   kj::Promise<void> take(const submit_wire::Queries& queries, bool is_of_replica);
   bool owes_answers() const { return unanswered_ > 0; }
   bool has_watches() const { return !watches_.empty(); }
-  // Ends each request of a watch with `why`.
-  void fail_watches(const Error& why);
 
  private:
   // One request to the replica's ChangeSource.

@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "journal/lease_times.h"
 #include "journal/quorum/journal_choice.h"
+#include "journal/wire/oldest_peer.h"
 
 namespace varve {
 namespace {
@@ -41,6 +42,11 @@ constexpr std::chrono::nanoseconds kRedialMin = std::chrono::milliseconds(5);
 constexpr std::chrono::nanoseconds kRedialMaxAtClosedPort = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kRedialMax = std::chrono::seconds(2);
 
+ReplicaConnections::Purpose other_than(ReplicaConnections::Purpose purpose) {
+  using enum ReplicaConnections::Purpose;
+  return purpose == kSubmit ? kQuery : kSubmit;
+}
+
 }  // namespace
 
 ReplicaListing listing_of(const std::vector<wire::ReplicaInfo>& replicas) {
@@ -53,54 +59,25 @@ ReplicaListing listing_of(const std::vector<wire::ReplicaInfo>& replicas) {
 
 // --- Which lines there are ---
 
-void ReplicaConnections::use_for(Purpose purpose) {
-  if (std::ranges::count(purposes_, purpose) > 0) return;
-  purposes_.push_back(purpose);
-  for (Line& line : lines_) match_twin(line);
-}
-
 ReplicaConnections::Line& ReplicaConnections::line_to(const std::string& address, Connect connect) {
-  CHECK(!purposes_.empty(), address);
+  CHECK(first_purpose_.has_value(), address);
   const auto known = std::ranges::find(lines_, address, &Line::address);
   if (known != lines_.end()) return *known;
   if (!connect) connect = [this, address] { return seams_.network.connect(address); };
-  return add_line(address, std::move(connect), purposes_.front());
-}
-
-ReplicaConnections::Line& ReplicaConnections::add_line(const std::string& address, Connect connect,
-                                                       Purpose purpose) {
   Line& line = lines_.emplace_back();
   line.address = address;
   line.connect = std::move(connect);
-  line.purpose = purpose;
+  line.purpose = *first_purpose_;
   line.tasks.add(keep(line));
   return line;
 }
 
-// If the first line to a replica cannot serve both purposes, it gets a twin for the second purpose
-// (U16). The twin is removed when the first line can serve both again.
-void ReplicaConnections::match_twin(Line& line) {
-  if (purposes_.size() < 2 || line.purpose != purposes_.front()) return;
-  if (std::exchange(line.has_twin, line.serves_one_purpose) == line.serves_one_purpose) return;
-  if (line.has_twin) {
-    Line& twin = add_line(line.address, line.connect, purposes_.back());
-    twin.has_twin = true;
-    twin.given = line.given;
-    twin.listed = line.listed;
-    twin.is_listed_as_active = line.is_listed_as_active;
-  } else {
-    lines_.remove_if(
-        [&line](const Line& other) { return &other != &line && other.address == line.address; });
-  }
-  news_.raise();
-}
-
 void ReplicaConnections::add(const std::string& address, Connect connect) {
-  Line& first = line_to(address, std::move(connect));
-  for (Line& line : lines_) line.given = line.given || line.address == address;
+  Line& line = line_to(address, std::move(connect));
+  line.given = true;
   if (!journal_.is_nil()) return;
-  first.tasks.add(seams_.clock.after(kFirstAnswerIsLate).then([this, &first] {
-    first.is_late = true;
+  line.tasks.add(seams_.clock.after(kFirstAnswerIsLate).then([this, &line] {
+    line.is_late = true;
     choose_among_given();
   }));
 }
@@ -141,11 +118,8 @@ void ReplicaConnections::relist() {
     if (std::exchange(line.listed, listed) == listed) continue;
     line.try_again.raise();
   }
-  std::vector<std::string> needed;  // by address, so that twins are kept or removed together
-  for (const Line& line : lines_)
-    if (line.given || !line.listed.empty() || !line.problem) needed.push_back(line.address);
-  const auto is_gone = [&](const Line& line) {
-    return std::ranges::count(needed, line.address) == 0;
+  const auto is_gone = [](const Line& line) {
+    return !line.given && line.listed.empty() && line.problem;
   };
   if (lines_.remove_if(is_gone) > 0) news_.raise();
 }
@@ -176,14 +150,9 @@ void ReplicaConnections::choose_among_given() {
   if (!journal_.is_nil() || awaits_nodes_) return;
   std::vector<JournalVote> votes;
   for (const Line& line : lines_) {
-    if (!line.given || std::ranges::count(votes, line.address, &JournalVote::address) > 0) continue;
-    // A replica that grants only the second purpose answers on the twin.
-    const auto answering = std::ranges::find_if(lines_, [&line](const Line& other) {
-      return other.address == line.address && other.last_answer;
-    });
-    if (answering != lines_.end())
-      votes.push_back(
-          {line.address, false, answering->last_answer->journal, answering->last_answer->replica});
+    if (!line.given) continue;
+    if (line.last_answer)
+      votes.push_back({line.address, false, line.last_answer->journal, line.last_answer->replica});
     else
       votes.push_back({line.address, !line.problem && !line.is_late});
   }
@@ -221,13 +190,8 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
     if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
-  const bool takes_many = is_replica_ && best->directory && best->directory->takes_many_calls;
-  return Leading{best->address,
-                 *best->channel,
-                 *best->standing,
-                 best->connection,
-                 best->has_calls_and_watches,
-                 takes_many ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
+  return Leading{best->address, *best->channel, *best->standing, best->connection,
+                 is_replica_ ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
 }
 
 bool ReplicaConnections::passes_calls(std::uint64_t connection) const {
@@ -244,8 +208,8 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::taking_calls() {
                       kSilenceMaxForQueries)
     for (Line& line : lines_)
       if (passes_calls(line.connection))
-        all.push_back({line.address, *line.channel, *line.standing, line.connection, true});
-  if (all.empty() && leading && leading->has_calls_and_watches) all.push_back(*leading);
+        all.push_back({line.address, *line.channel, *line.standing, line.connection});
+  if (all.empty() && leading) all.push_back(*leading);
   return all;
 }
 
@@ -254,9 +218,7 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
   for (Line& line : lines_)
     if (is_of_journal(line) && line.is_for(Purpose::kQuery) &&
         line.silent_for < kSilenceMaxForQueries)
-      all.push_back({line.address, *line.channel, *line.standing, line.connection,
-                     line.has_calls_and_watches, submit_wire::kQueryWindow,
-                     line.directory && line.directory->repeats_watches});
+      all.push_back({line.address, *line.channel, *line.standing, line.connection});
   return all;
 }
 
@@ -294,12 +256,6 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
   return patience_under(election_timeout_);
 }
 
-bool ReplicaConnections::all_are_old() const {
-  return !lines_.empty() && std::ranges::all_of(lines_, [](const Line& line) {
-    return line.standing && !line.has_calls_and_watches;
-  });
-}
-
 void ReplicaConnections::set_refusal(Error why) {
   refusal_ = std::move(why);
   refused_until_ = seams_.clock.now() + std::chrono::seconds(1);
@@ -316,20 +272,20 @@ Error ReplicaConnections::why_none_serves(Purpose purpose) const {
   bool denied = false;
   bool has_hope = false;
   for (const Line& line : lines_) {
-    if (!line.is_for(purpose)) continue;
-    const bool denies = line.problem && line.problem->code() == ErrorCode::kPermission;
-    if (purpose == Purpose::kSubmit && line.is_listed_as_active && line.problem) {
+    const std::optional<Error>& problem = line.problem_for(purpose);
+    const bool denies = problem && problem->code() == ErrorCode::kPermission;
+    if (purpose == Purpose::kSubmit && line.is_listed_as_active && problem) {
       // If the leader refuses this submitter, it does not help that a standby would accept it.
-      if (denies) return *line.problem;
+      if (denies) return *problem;
       text = fmt::format("the journal names {} as the leader, and it is not reached", line.address);
     }
     const char* what = "has not answered yet";
     if (line.standing) what = is_of_journal(line) ? "is a standby" : "belongs to another journal";
     if (line.standing && journal_.is_nil()) what = "is not known to belong to the journal yet";
     if (line.silent_for >= kSilenceMaxForQueries) what = "is silent";
-    reasons += "; " + (line.problem ? line.problem->text() : line.address + " " + what);
+    reasons += "; " + (problem ? problem->text() : line.address + " " + what);
     denied = denied || denies;
-    has_hope = has_hope || !line.problem;
+    has_hope = has_hope || !problem;
   }
   if (denied && !has_hope) return {ErrorCode::kPermission, reasons.substr(2)};
   return {ErrorCode::kBusy, text + reasons};
@@ -345,8 +301,7 @@ std::string ReplicaConnections::what_is_wrong(Purpose purpose) const {
 // The address is not known to belong to the one replica that has answered there.
 bool ReplicaConnections::may_be_balancer(const Line& line) const {
   if (!line.standing || line.is_self) return false;
-  if (!line.directory || line.directory->replicas.empty())
-    return std::ranges::count(lines_, line.address, &Line::address) == std::ssize(lines_);
+  if (!line.directory || line.directory->replicas.empty()) return lines_.size() == 1;
   return line.listed.size() > 1 || (line.given && line.listed.empty());
 }
 
@@ -367,7 +322,7 @@ Task<void> ReplicaConnections::keep(Line& line) {
   Backoff pauses(seams_.random, kRedialMin, kRedialMax);
   while (true) {
     const std::chrono::nanoseconds began = seams_.clock.now();
-    const Error ended = (co_await converse(line)).error();
+    const Error ended = co_await connect_with_either_greeting(line);
     if (line.standing && seams_.clock.now() - began > kRedialMax) pauses.reset();
     std::chrono::nanoseconds pause = pauses.next();
     if (line.channel.get() == nullptr && ended.code() == ErrorCode::kClosed)
@@ -377,7 +332,7 @@ Task<void> ReplicaConnections::keep(Line& line) {
         std::ranges::any_of(lines_, &Line::is_listed_as_active))
       pause = kRedialMin;
     line.problem = ended;
-    line.wants_another = line.has_calls_and_watches = false;
+    line.wants_another = false;
     line.last_answer = std::exchange(line.standing, std::nullopt);
     line.directory.reset();
     line.silent_for = std::chrono::nanoseconds(0);
@@ -390,6 +345,23 @@ Task<void> ReplicaConnections::keep(Line& line) {
     // requests fail at once with that error, so it must not be stale.
     while (ended.code() != ErrorCode::kPermission && !waits_since() && knowledge().has_directory)
       co_await waiting_.wait().exclusiveJoin(news_.wait());
+  }
+}
+
+// Resolves when the connection has ended. A replica that refuses one purpose may permit the other
+// purpose, and the user may need that one at any moment (U16).
+Task<Error> ReplicaConnections::connect_with_either_greeting(Line& line) {
+  std::array<std::optional<Error>, 2> denials;
+  while (true) {
+    const Error ended = (co_await converse(line)).error();
+    const bool is_denied = !line.standing && ended.code() == ErrorCode::kPermission;
+    if (is_denied) {
+      denials.at(static_cast<std::size_t>(line.purpose)) = ended;
+      line.purpose = other_than(line.purpose);
+    }
+    if (is_denied && !denials.at(static_cast<std::size_t>(line.purpose))) continue;
+    line.denials = is_denied ? denials : decltype(denials)();
+    co_return ended;
   }
 }
 
@@ -417,9 +389,6 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
     submit_wire::greet(*line.channel, submit_wire::QueryHello{});
   kj::Promise<Result<void>> hearing = hear_all(line);
   const Result<void> ended = co_await hearing.exclusiveJoin(wait_for_silence(line));
-  if (!line.standing && line.purpose == Purpose::kQuery &&
-      ended.error().code() == ErrorCode::kDamaged)
-    co_return fail(ErrorCode::kDamaged, ended.error().text() + "; queries need Varve 0.3.0");
   // A client that has been answered before needs no advice: this replica has probably ended.
   if (line.standing || knowledge().has_directory || ended.error().code() != ErrorCode::kClosed)
     co_return ended;
@@ -442,15 +411,11 @@ Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
     } else if (query_answers != nullptr) {
       hear(std::move(*query_answers));
     } else if (const auto* standing = std::get_if<submit_wire::Standing>(&*message)) {
+      if (!line.directory) co_return fail(peer_is_too_old(line.address));
       hear(line, *standing);
     } else if (auto* directory = std::get_if<submit_wire::Directory>(&*message)) {
-      line.has_calls_and_watches = submit_wire::offers_calls_and_watches(received);
       hear(line, std::move(*directory));
     } else if (const auto* refusal = std::get_if<submit_wire::Refusal>(&*message)) {
-      // Any refusal of the greeting but kBusy may concern just this purpose. A replica that has too
-      // many connections refuses both purposes alike.
-      if (!line.standing && refusal->why.code() != ErrorCode::kBusy) line.serves_one_purpose = true;
-      match_twin(line);
       co_return fail(refusal->why.within(line.address));
     } else {
       co_return fail(ErrorCode::kDamaged, line.address + " has sent a message out of place");
@@ -486,12 +451,15 @@ void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing)
   line.problem.reset();
   if (!is_first) return;
   line.last_answer = standing;
-  line.serves_one_purpose = !line.directory || !line.directory->serves_both;
-  if (!line.serves_one_purpose && line.purpose == Purpose::kQuery)
+  CHECK(line.directory.has_value(), line.address);
+  line.denials = {};
+  if (const Purpose other = other_than(line.purpose); !line.directory->serves_both)
+    line.denial(other) =
+        submit_wire::lack_of_permission(other == Purpose::kQuery).within(line.address);
+  else if (other == Purpose::kSubmit)
     submit_wire::send(*line.channel, submit_wire::Hello{submitter_});
-  match_twin(line);
   choose_among_given();
-  if (line.directory) hear(line, *line.directory);
+  hear(line, *line.directory);
 }
 
 // The first directory arrives before the Standing that names the replica's journal. It is only
@@ -513,8 +481,7 @@ bool ReplicaConnections::needs_watching(const Line& line) const {
 }
 
 // Resolves with an error when the replica has been silent for too long. Silence is counted in timer
-// steps, so that a pause of this process is not blamed on the replica. A replica of 0.3.0, which
-// sends no directory, sends heartbeats all the time and does not understand a client's heartbeat.
+// steps, so that a pause of this process is not blamed on the replica.
 Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
   std::chrono::nanoseconds asked_at = seams_.clock.now();
   while (line.silent_for < patience_under(election_timeout_, kReplicaSilenceMax)) {

@@ -4,9 +4,8 @@
 // A connection carries transactions and queries, and lasts until it fails. A replica announces on
 // it at once when it becomes the leader, so a failover needs no timeout and no handshake (U6). The
 // replica also sends its directory of replicas and nodes, so a connected client need not ask the
-// journal (U14). Only a replica of 0.3.0, or one that grants just one of the two permissions, gets
-// a second line (a twin) for the other purpose (U16). While no request waits for an answer, no
-// message is sent and no timer runs.
+// journal (U14). The replica's answer to the greeting says whether the peer may both submit and
+// query (U16). While no request waits for an answer, no message is sent and no timer runs.
 //
 // Owns:    the connections. One that ends is reopened after a backoff.
 // Threads: the event loop's.
@@ -52,9 +51,7 @@ class ReplicaConnections {
     StreamChannel& channel;
     const submit_wire::Standing& standing;
     std::uint64_t connection;  // a number that no other connection has
-    bool has_calls_and_watches = false;
     std::size_t call_window = submit_wire::kQueryWindow;
-    bool repeats_watches = false;  // only answering() sets it
   };
 
   // `journal` is the namespace of the journal. If it is nil, keep_to() sets the namespace, or the
@@ -64,9 +61,8 @@ class ReplicaConnections {
   ~ReplicaConnections() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaConnections);
 
-  // From now on the connections serve this purpose too. Call it at least once before adding a
-  // replica.
-  void use_for(Purpose purpose);
+  // The first call chooses the greeting of new lines. Call it before adding a replica.
+  void use_for(Purpose purpose) { first_purpose_ = first_purpose_.value_or(purpose); }
   // Records when the waiter's oldest unanswered request began; nullopt: the waiter has none.
   void set_waiting(Waiter waiter, std::optional<std::chrono::nanoseconds> since);
   // Until the waiter has no request, standbys owe it answers too, and are watched (U12).
@@ -111,8 +107,6 @@ class ReplicaConnections {
   std::vector<Leading> answering();
   // The channel of this connection, also while its replica is silent. Null: it has ended.
   StreamChannel* channel_of(std::uint64_t connection);
-  // Each known replica is connected, and is older than 0.5.0.
-  bool all_are_old() const;
   // Why no replica serves the purpose. kPermission: the replicas refuse this client, and waiting
   // will not help.
   Error why_none_serves(Purpose purpose) const;
@@ -144,12 +138,20 @@ class ReplicaConnections {
  private:
   struct Line {
     ~Line() noexcept {}
-    bool is_for(Purpose wanted) const { return wanted == purpose || !has_twin; }
+    std::optional<Error>& denial(Purpose of) { return denials.at(static_cast<std::size_t>(of)); }
+    // Why this line does not serve the purpose now; nullopt: it serves, or has not answered yet.
+    const std::optional<Error>& problem_for(Purpose wanted) const {
+      const std::optional<Error>& denied = denials.at(static_cast<std::size_t>(wanted));
+      return denied ? denied : problem;
+    }
+    bool is_for(Purpose wanted) const { return !denials.at(static_cast<std::size_t>(wanted)); }
 
     std::string address;
     Connect connect;
-    Purpose purpose = Purpose::kSubmit;  // the one that its greeting names
-    bool has_twin = false;               // another line to this replica has the other purpose
+    Purpose purpose = Purpose::kSubmit;  // the one that its next greeting names
+    // By purpose: the replica's word that the peer lacks this permission. It is that of the open
+    // connection, or else of the last attempt.
+    std::array<std::optional<Error>, 2> denials;
     bool given = false;
     // Its vote on the journal: the answer on the last connection, even if that has ended.
     std::optional<submit_wire::Standing> last_answer;
@@ -158,8 +160,6 @@ class ReplicaConnections {
     std::vector<Uuid> listed;  // the replicas that the journal has at this address
     bool is_listed_as_active = false;
     std::optional<Error> problem;  // the error that ended the last connection
-    // The replica has answered or refused the last greeting, and has not offered both purposes.
-    bool serves_one_purpose = false;
 
     // The state of the current connection.
     kj::Own<StreamChannel> channel;
@@ -169,14 +169,11 @@ class ReplicaConnections {
     std::chrono::nanoseconds silent_for{0};
 
     bool wants_another = false;  // see try_other_replicas()
-    bool has_calls_and_watches = false;
     Signal try_again;
     Tasks tasks;  // destroyed first
   };
 
   Line& line_to(const std::string& address, Connect connect = {});
-  Line& add_line(const std::string& address, Connect connect, Purpose purpose);
-  void match_twin(Line& line);
   void relist();
   void choose_among_given();
   bool is_of_journal(const Line& line) const {
@@ -186,6 +183,7 @@ class ReplicaConnections {
   bool may_be_balancer(const Line& line) const;
   bool needs_another_replica(const Line& line);
   Task<void> keep(Line& line);
+  Task<Error> connect_with_either_greeting(Line& line);
   Task<Result<void>> converse(Line& line);
   Task<Result<void>> hear_all(Line& line);
   void hear(Line& line, const submit_wire::Standing& standing);
@@ -199,7 +197,7 @@ class ReplicaConnections {
   bool awaits_nodes_ = false;
   std::optional<Error> ambiguity_;  // why the named replicas have not decided the namespace
   const Uuid submitter_;
-  std::vector<Purpose> purposes_;  // in the order of use_for()
+  std::optional<Purpose> first_purpose_;
   std::array<std::optional<std::chrono::nanoseconds>, kWaiters> waits_since_;
   std::bitset<kWaiters> uses_standbys_;  // by waiter
   std::array<std::function<void(submit_wire::QueryAnswers)>, kWaiters> query_answers_;

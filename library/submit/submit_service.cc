@@ -116,9 +116,15 @@ void SubmitService::OnThread::serve(Accepted accepted) {
   if (rights.write) standing = Standing::kWriter;
   // Replicas may use the connections that are reserved.
   if (rights.write && is_replica(*peer)) standing = Standing::kNeeded;
-  kj::Own<kj::AsyncIoStream> stream = all_.limits_.admit(
-      kj::mv(accepted.stream), std::move(name), standing, [peer] { return peer->keeps_rights(); },
-      nullptr, thread_.link->thread());
+  // A client learns its permissions from the greeting. So a connection also ends when its peer
+  // gains the second permission, and the next greeting tells that (U16).
+  const auto has_both = [peer] { return peer->rights().read && peer->rights().write; };
+  const auto may_stay = [peer, has_both, had_both = has_both()] {
+    return peer->keeps_rights() && has_both() == had_both;
+  };
+  kj::Own<kj::AsyncIoStream> stream =
+      all_.limits_.admit(kj::mv(accepted.stream), std::move(name), standing, may_stay, nullptr,
+                         thread_.link->thread());
   if (stream.get() != nullptr) return tasks_.add(run(kj::mv(stream), peer));
   if (rights.write) all_.load_.turn_away();
   turn_away(*peer, kj::mv(accepted.stream),

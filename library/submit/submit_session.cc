@@ -12,6 +12,7 @@
 #include "base/deadline.h"
 #include "base/flag.h"
 #include "base/result.h"
+#include "journal/wire/oldest_peer.h"
 #include "journal/wire/stall_guard.h"
 #include "library/submit/admission.h"
 
@@ -24,8 +25,6 @@ constexpr std::chrono::seconds kSubmitterPatience{10};
 constexpr std::chrono::seconds kStandingInterval{1};
 // Between the heartbeats of two sessions. A thousand at once would delay each request behind them.
 constexpr std::chrono::milliseconds kStandingStagger{10};
-// A little less than the silence after which a client moves its watches.
-constexpr std::chrono::milliseconds kSilenceThatMovesWatches{2400};
 constexpr std::chrono::milliseconds kFullQueuePause{1};
 constexpr std::uint64_t kUnsentAnswerBytesMax = 256u << 10;
 
@@ -113,20 +112,15 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   const bool is_reader = std::holds_alternative<submit_wire::QueryHello>(message);
   is_probe_ = hello != nullptr && hello->submitter.is_nil();
   // Only `readers` may query, and only `writers` may submit (Q5).
-  if (is_reader && !rights.read)
-    co_return fail(ErrorCode::kPermission,
-                   "no name in this certificate may query: add one to the replica's `readers`");
-  if (!is_reader && !rights.write)
-    co_return fail(ErrorCode::kPermission,
-                   "no name in this certificate may submit: add one to the replica's `writers`");
+  if (!(is_reader ? rights.read : rights.write))
+    co_return fail(submit_wire::lack_of_permission(is_reader));
   if (!is_reader && hello == nullptr)
     co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
-  knows_directory_ = submit_wire::is_from_greet(first);
-  // One connection serves both purposes if the peer is new enough and has both permissions (U16).
-  serves_both_ = knows_directory_ && rights.read && rights.write;
+  takes_directory_ = submit_wire::has_mark_of_greeting(first);
+  if (!takes_directory_ && !is_probe_) co_return fail(peer_is_too_old("this client"));
+  serves_both_ = rights.read && rights.write;  // U16
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
-  if (is_reader || knows_directory_)
-    queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
+  queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
 }
@@ -149,10 +143,9 @@ Task<void> SubmitSession::tell_standing() {
   std::chrono::nanoseconds needed_at{0};
   const std::chrono::nanoseconds phase = ++ground_.greeted * kStandingStagger;
   while (true) {
-    if (knows_directory_ && told_directory != thread_.directory()) {
+    if (takes_directory_ && told_directory != thread_.directory()) {
       submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
-      directory.takes_many_calls = directory.repeats_watches = true;
       directory.passes_calls = ground_.passes_calls;
       submit_wire::send(channel_, std::move(directory));
     }
@@ -166,16 +159,12 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::send(channel_, standing);
     const bool has_spoken = channel_.bytes_received() != received;
     received = channel_.bytes_received();
-    if (has_spoken || owes_answers() || !knows_directory_) needed_at = thread_.clock.now();
+    if (has_spoken || owes_answers()) needed_at = thread_.clock.now();
     const bool is_idle = thread_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
     const auto rest = kStandingInterval - ((thread_.clock.now() + phase) % kStandingInterval);
     kj::Promise<void> next = is_idle ? heard_.wait() : thread_.clock.after(rest);
     next = next.then([this] { return thread_.refresh(); });
-    const std::chrono::nanoseconds silent_since = thread_.clock.now();
     co_await thread_.when_news().exclusiveJoin(kj::mv(next));
-    // A client of 0.7.0 has moved its watches by now, and never cancels their old requests (W6).
-    if (queries_ && !is_idle && thread_.clock.now() - silent_since >= kSilenceThatMovesWatches)
-      queries_->fail_watches({ErrorCode::kBusy, "the replica has paused"});
   }
 }
 
@@ -361,7 +350,7 @@ void SubmitSession::on_done(Done done) {
                end_round(cut_round_, Rest::kSendAgain));
   if (round <= ended_round_) return;
   if (!done.result) done.result = fail(shown_(done.result.error()));
-  has_answered_ = done.result && knows_directory_;
+  has_answered_ = done.result.has_value();
   // No other answer can join this one.
   const bool is_alone = done.result && unanswered_ == 0 && !answers_;
   if (is_alone) answers_.emplace().round = round;

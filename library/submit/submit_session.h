@@ -90,15 +90,15 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   SessionThread& thread_;
   SubmitContext& ground_ = thread_.shared;
   StreamChannel channel_;
-  std::shared_ptr<QuerySession> queries_;  // null: the connection carries no queries
+  std::shared_ptr<QuerySession> queries_;  // null before the greeting, and after the end
   bool is_probe_ = false;
   PeerRights rights_;
   std::function<bool()> is_replica_;
   QuerySession::Shown shown_;
   bool claims_to_be_replica_ = false;
   bool is_trusted_ = false;
-  bool knows_directory_ = false;  // the peer is of 0.4.0 or newer
-  bool serves_both_ = false;
+  bool takes_directory_ = false;  // see submit_wire::has_mark_of_greeting()
+  bool serves_both_ = false;      // the peer may submit and query
   bool is_taking_ = false;  // a received message is being handled, or waits for room
   Signal heard_;
   Uuid submitter_;

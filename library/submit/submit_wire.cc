@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "journal/wire/oldest_peer.h"
 #include "library/query/query_inbox.h"
 
 namespace varve::submit_wire {
@@ -14,12 +15,13 @@ namespace {
 
 constexpr std::uint32_t kMagic = 0x42555356;  // "VSUB"
 constexpr std::uint16_t kVersion = 1;
-constexpr std::uint64_t kGreetingLevel = 1;      // in the number of the first message's head
-constexpr std::uint64_t kGreetingOfReplica = 2;  // a further bit there
-constexpr std::uint64_t kOfferLevel = 1;         // in the number of the head of a Directory
-constexpr std::uint64_t kOfManyCalls = 2;        // further bits there
+// The bits in the number of a greeting's head.
+constexpr std::uint64_t kGreetingMark = 1;
+constexpr std::uint64_t kGreetingOfReplica = 2;
+// The bits in the number of a Directory's head. The first three offer calls and watches, the large
+// window for calls, and repeating watches. Each replica sets all three, and a client needs them.
+constexpr std::uint64_t kOffers = 1 | 2 | 8;
 constexpr std::uint64_t kOfPassedCalls = 4;
-constexpr std::uint64_t kOfRepeatingWatches = 8;
 constexpr std::uint64_t kLastReport = 1;  // in the number of the head of a Heartbeat
 constexpr std::uint64_t kFurtherReport = 2;
 constexpr std::size_t kWord = 8;
@@ -355,9 +357,8 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
     head.number = answers->repeats;
   }
   if (const auto* directory = std::get_if<Directory>(&message))
-    head.number |= (directory->takes_many_calls ? kOfManyCalls : 0) |
-                   (directory->passes_calls ? kOfPassedCalls : 0) |
-                   (directory->repeats_watches ? kOfRepeatingWatches : 0);
+    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0);
+  if (kind == Kind::kHello || kind == Kind::kQueryHello) head.number |= kGreetingMark;
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
     head.number = beat->report->more_follows ? kFurtherReport : kLastReport;
     head.txid =
@@ -443,9 +444,8 @@ Result<Message> decode_with_head(const StreamMessage& received) {
     answers->repeats = received.head.number;
   const StreamHead& head = received.head;
   if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
-    directory->takes_many_calls = (head.number & kOfManyCalls) != 0;
+    if ((head.number & kOffers) != kOffers) return fail(peer_is_too_old("the replica"));
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
-    directory->repeats_watches = (head.number & kOfRepeatingWatches) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =
@@ -455,23 +455,25 @@ Result<Message> decode_with_head(const StreamMessage& received) {
 }
 
 void send(StreamChannel& channel, const Message& message) {
-  send_numbered(channel, message, std::holds_alternative<Directory>(message) ? kOfferLevel : 0);
+  send_numbered(channel, message, 0);
 }
 
 void greet(StreamChannel& channel, const Message& hello, bool is_replica) {
-  send_numbered(channel, hello, kGreetingLevel | (is_replica ? kGreetingOfReplica : 0));
+  send_numbered(channel, hello, is_replica ? kGreetingOfReplica : 0);
 }
 
-bool is_from_greet(const StreamMessage& first) {
-  return first.head.number >= kGreetingLevel;
+bool has_mark_of_greeting(const StreamMessage& first) {
+  return (first.head.number & kGreetingMark) != 0;
 }
 
 bool claims_to_be_replica(const StreamMessage& first) {
   return (first.head.number & kGreetingOfReplica) != 0;
 }
 
-bool offers_calls_and_watches(const StreamMessage& directory) {
-  return directory.head.number >= kOfferLevel;
+Error lack_of_permission(bool to_query) {
+  return {ErrorCode::kPermission,
+          fmt::format("no name in this certificate may {}: add one to the replica's `{}`",
+                      to_query ? "query" : "submit", to_query ? "readers" : "writers")};
 }
 
 }  // namespace varve::submit_wire

@@ -54,7 +54,7 @@ struct Entry {
   Form form = Form::kWhole;
   std::uint32_t size = 0;
   Bytes bytes;  // empty unless the form is kWhole
-  // It has no residue (U18). The flag travels in the StreamHead, where older replicas ignore it.
+  // It has no residue (U18). The flag travels in the StreamHead.
   bool is_exact = false;
 };
 
@@ -83,7 +83,7 @@ struct Answers {
   std::string why;                         // the reason for kSendLater
   std::vector<Result<Committed>> results;  // at most kWindow, in the order of the round
   // Set with kSendLater if the journal is full, and the first transaction without an answer has had
-  // no effect (U13). The flag travels in the StreamHead, where older submitters ignore it.
+  // no effect (U13). The flag travels in the StreamHead.
   bool is_full = false;
   std::uint64_t repeats = 0;  // one bit for each result (U19); also in the StreamHead
 };
@@ -97,14 +97,13 @@ struct Refusal {
 
 // A reader has at most this many queries in flight.
 inline constexpr std::size_t kQueryWindow = 256;
-// The same for the calls that a replica passes to a leader of 0.6.0.
+// The same for the calls that a replica passes to the leader.
 inline constexpr std::size_t kReplicaCallWindow = 8192;
 
 // The first message.
 struct QueryHello {};
 
 struct Queries {
-  // All but the first need a replica of 0.5.0.
   enum class Kind : std::uint32_t {
     kQuery,
     kCall,
@@ -123,7 +122,7 @@ struct Queries {
   std::vector<One> all;  // at most kQueryWindow
 };
 
-// A kRepeatingWatch gets at most this many answers (W3). It needs a replica of 0.7.0.
+// A kRepeatingWatch gets at most this many answers (W3).
 inline constexpr unsigned kAnswersOfRepeatingWatch = 16;
 // Of its question, which the replica keeps for each request, and of each answer but the last.
 inline constexpr std::size_t kRepeatedBytesMax = 4096;
@@ -139,7 +138,7 @@ struct QueryAnswers {
   std::vector<One> all;  // at most kQueryWindow
 };
 
-// --- Only on a connection that greet() has opened, with a replica of 0.4.0 or newer ---
+// --- On each connection ---
 
 // What a replica knows of its journal. It comes before the first Standing, and after each change.
 struct Directory {
@@ -155,10 +154,8 @@ struct Directory {
   // The peer has both rights, so this connection takes transactions and queries. After a QueryHello
   // the peer sends a Hello before its first transaction.
   bool serves_both = false;
-  // These three travel in the StreamHead.
-  bool takes_many_calls = false;  // see kReplicaCallWindow
-  bool passes_calls = false;      // to the leader
-  bool repeats_watches = false;   // it knows kRepeatingWatch
+  // The replica passes calls on to the leader. The flag travels in the StreamHead.
+  bool passes_calls = false;
   bool operator==(const Directory&) const = default;
 };
 
@@ -166,7 +163,7 @@ struct Directory {
 // answer, and for kHeartbeatsFor after the client's last message. So an idle connection costs
 // nothing (U12).
 struct Heartbeat {
-  // From a standby to the leader (R107). It travels in the StreamHead, where 0.5.0 ignores it.
+  // From a standby to the leader (R107). It travels in the StreamHead.
   struct Report {
     CallLoad load;              // `turned_away` counts since the last report
     bool more_follows = false;  // within kReportInterval
@@ -182,7 +179,7 @@ using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, Qu
 std::string encode(const Message& message);
 // Transactions, pieces and questions point into `bytes`.
 Result<Message> decode(Bytes bytes);
-// The same, with the fields that travel in the head.
+// The same, with the fields that travel in the head. kRefused: the peer's release is too old.
 Result<Message> decode_with_head(const StreamMessage& received);
 
 // Sends without waiting for the end of the loop's turn.
@@ -190,12 +187,13 @@ void send(StreamChannel& channel, const Message& message);
 // Sends QueryAnswers with this one answer. The channel keeps `answer` until it is sent.
 void send_without_copy(StreamChannel& channel, std::uint64_t number,
                        std::shared_ptr<const Answer> answer);
-// Sends a Hello or a QueryHello, and says in the message's head that the sender knows Directory and
-// Heartbeat. An older replica does not look there.
+// As send() of a Hello or a QueryHello, with the claim that the sender is a replica.
 void greet(StreamChannel& channel, const Message& hello, bool is_replica = false);
-bool is_from_greet(const StreamMessage& first);
 bool claims_to_be_replica(const StreamMessage& first);
-// A replica of 0.5.0 says so in the head of each Directory.
-bool offers_calls_and_watches(const StreamMessage& directory);
+// Each greeting has a mark, but for the probe of the tools of 0.8.0, which expects no Directory.
+bool has_mark_of_greeting(const StreamMessage& first);
+
+// A replica's refusal of a peer that may not query, or may not submit (Q5).
+Error lack_of_permission(bool to_query);
 
 }  // namespace varve::submit_wire

@@ -109,8 +109,7 @@ void WatchSender::send() {
     CHECK(!sent_.contains(open.sent_as), number);
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < replicas.size(); ++i)
-      if (replicas[i].has_calls_and_watches &&
-          std::ranges::count(open.tried, replicas[i].connection) == 0 &&
+      if (std::ranges::count(open.tried, replicas[i].connection) == 0 &&
           (!best || replicas[i].standing.reign > replicas[*best].standing.reign))
         best = i;
     if (!best) {
@@ -122,8 +121,7 @@ void WatchSender::send() {
     if (replicas[*best].standing.reign.value == 0) lines_.use_standbys(kWatcher);
     // After a failure the leader may be that of a restored journal, which lacks the wanted txid.
     const bool asks_anew = open.problem && replicas[*best].standing.reign.value != 0;
-    const bool repeats = replicas[*best].repeats_watches &&
-                         open.wait.question.size() <= submit_wire::kRepeatedBytesMax;
+    const bool repeats = open.wait.question.size() <= submit_wire::kRepeatedBytesMax;
     open.answers_left = repeats ? submit_wire::kAnswersOfRepeatingWatch : 1;
     sent_.emplace_hint(sent_.end(), open.sent_as = ++last_number_, number);
     using Kind = submit_wire::Queries::Kind;
@@ -158,14 +156,13 @@ void WatchSender::pause(std::uint64_t number) {
 
 std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
   constexpr auto kPurpose = ReplicaConnections::Purpose::kQuery;
-  constexpr const char* kTooOld = "watches need a replica with Varve 0.5.0";
-  if (lines_.all_are_old()) return Error(ErrorCode::kRefused, kTooOld);
   if (open.problem && open.problem->code() == ErrorCode::kNoSpace) return open.problem;
   if (Error why = lines_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
     return why;
   if (seams_.clock.now() < open.since + patience_) return std::nullopt;
   if (lines_.answering().empty()) return Error(ErrorCode::kBusy, lines_.what_is_wrong(kPurpose));
-  return Error(ErrorCode::kBusy, open.problem ? open.problem->text() : kTooOld);
+  return Error(ErrorCode::kBusy,
+               open.problem ? open.problem->text() : "no replica has kept the watch");
 }
 
 void WatchSender::on_answers(submit_wire::QueryAnswers answers) {

@@ -44,11 +44,9 @@ std::chrono::nanoseconds TermTimers::look() {
   const CallLoad calls = term_.calls();
   const std::optional<LeaseClock::Time> until = clock_.look(calls, term_.election_timeout());
   const Countdown::Time wall(seams_.clock.wall_us());
-  if (!may_expire_ && !is_writing_ && detail::TimerSet::timers_of(machine_) > 0)
-    tasks_.add(allow_expiries());
   bool reads = false;
   for (Countdown& set : sets_) reads = set.read_on() || reads;
-  if (may_expire_ && !is_writing_) {
+  if (!is_writing_) {
     std::vector<Countdown::Taken> batch;
     if (until)
       for (Countdown& set : sets_) {
@@ -87,18 +85,6 @@ void TermTimers::note_delay(Countdown::Time delay, bool calls_overlap) {
 
 std::string TermTimers::lease_delay() const {
   return seams_.clock.now() < delay_told_until_ ? delay_text_ : "";
-}
-
-Task<void> TermTimers::allow_expiries() {
-  is_writing_ = true;
-  const Result<void> allowed = co_await term_.allow_expiries();
-  if (allowed)
-    problem_.reset();
-  else
-    co_await pause_after(allowed.error());
-  may_expire_ = allowed.has_value();
-  is_writing_ = false;
-  written_.raise();
 }
 
 void TermTimers::take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch) {

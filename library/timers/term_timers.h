@@ -31,8 +31,6 @@ class TermTimers {
   // What the timers need of their leader.
   struct Term {
     std::shared_ptr<const ReignHold> hold;
-    // Raises the log's level, or says who could not read an expiry.
-    std::function<kj::Promise<Result<void>>()> allow_expiries;
     // Resolves when the record is applied. It gets into the log in this term or never (R108).
     std::function<kj::Promise<Result<TxId>>(std::string record)> commit;
     std::function<CallLoad()> calls;
@@ -59,7 +57,6 @@ class TermTimers {
   Task<void> run();
   std::chrono::nanoseconds look();
   void note_delay(Countdown::Time delay, bool calls_overlap);
-  Task<void> allow_expiries();
   void take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch);
   Task<void> commit(std::vector<Countdown::Taken> batch);
   kj::Promise<void> pause_after(const Error& why);
@@ -69,7 +66,6 @@ class TermTimers {
   const Term term_;
   LeaseClock clock_;
   std::list<Countdown> sets_;
-  bool may_expire_ = false;
   bool is_writing_ = false;
   bool is_stopped_ = false;
   Countdown::Time delay_{0};  // the longest of a lease in the present spell of delays

@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
 
 #include "base/deadline.h"
-#include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "library/submit/submit_wire.h"
@@ -17,7 +15,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kGreetingPatience{5};
-// Whatever answers at that address, its first message is small.
+// Whatever answers at that address, its first messages are small.
 constexpr ChannelLimits kGreetingLimits{.frames_bytes_max = 0, .control_bytes_max = 64U << 10U};
 
 // kPermission: the replica has taken the connection, and this certificate may not submit.
@@ -35,7 +33,11 @@ Task<Result<submit_wire::Standing>> greet_replica(Seams seams, std::string addre
                                            " before it answered: it may want another certificate, "
                                            "or have too many connections");
   if (!received) co_return fail(received.error());
-  CO_ASSIGN_OR_RETURN(const submit_wire::Message answer, submit_wire::decode(received->control()));
+  CO_ASSIGN_OR_RETURN(submit_wire::Message answer, submit_wire::decode_with_head(*received));
+  if (std::holds_alternative<submit_wire::Directory>(answer)) {
+    CO_ASSIGN_OR_RETURN(const StreamMessage second, co_await channel.receive());
+    CO_ASSIGN_OR_RETURN(answer, submit_wire::decode(second.control()));
+  }
   if (const auto* standing = std::get_if<submit_wire::Standing>(&answer)) co_return *standing;
   if (const auto* refusal = std::get_if<submit_wire::Refusal>(&answer))
     co_return fail(refusal->why);
@@ -47,7 +49,7 @@ Task<ClientWay> try_client_way(Seams seams, wire::ReplicaInfo replica) {
   const std::string& address = way.replica.address;
   const wire::Readiness& told = way.replica.readiness;
   const bool has_certificate = seams.network.certificate_end_s() != 0;
-  if (told.is_told() && has_certificate != (told.certificate_end_s != 0)) {
+  if (has_certificate != (told.certificate_end_s != 0)) {
     way.text = has_certificate ? address + " takes no certificates, and this program shows one"
                                : address + " wants a certificate: give one by --profile";
     co_return way;
@@ -73,13 +75,10 @@ Task<ClientWay> try_client_way(Seams seams, wire::ReplicaInfo replica) {
 
 }  // namespace
 
-// An older replica does not tell whether its address is Varve's or its program's own. A client
-// greets it anyway. It is taken for Varve's when one replica of the journal answers.
 Task<std::vector<ClientWay>> try_client_ways(Seams seams, std::vector<FoundReplica> replicas) {
   std::vector<kj::Promise<ClientWay>> trying;
   for (FoundReplica& found : replicas) {
-    const wire::Readiness& told = found.info.readiness;
-    if (told.is_told() ? !told.listens : !parse_host_port(found.info.address)) continue;
+    if (!found.info.readiness.listens) continue;
     kj::Promise<ClientWay> one = try_client_way(seams, std::move(found.info));
     trying.push_back(one.eagerlyEvaluate(nullptr));
   }
@@ -87,12 +86,6 @@ Task<std::vector<ClientWay>> try_client_ways(Seams seams, std::vector<FoundRepli
   for (kj::Promise<ClientWay>& one : trying) {
     ClientWay way = co_await kj::mv(one);
     ways.push_back(std::move(way));
-  }
-  if (std::ranges::count(ways, ClientWay::End::kOpen, &ClientWay::end) > 0) co_return ways;
-  for (ClientWay& way : ways) {
-    if (way.replica.readiness.is_told()) continue;
-    way.end = ClientWay::End::kUntried;
-    way.text = "it is too old to tell whether it listens for submissions; " + way.text;
   }
   co_return ways;
 }

@@ -7,7 +7,6 @@
 
 #include "journal/admin/reign_transfer.h"
 #include "journal/kinds/journal_kind.h"
-#include "tools/admin/node_details.h"
 #include "tools/admin/start_image.h"
 
 namespace varve {
@@ -57,7 +56,6 @@ Task<void> ClusterSurvey::begin() {
 
 ReplicaFindings ClusterSurvey::now() const {
   ReplicaFindings found = watch_->findings();
-  add_old_verdicts(found);
   found.lacks_image = lacks_image_.value_or(false);
   if (!lacks_image_) found.images_unread = lacks_image_.error().text();
   return count_only_tried(std::move(found), first_, refusal_);
@@ -81,9 +79,8 @@ Task<void> ClusterSurvey::have_record_committed() {
         ways.push_back(member.address);
     // A record that cannot be committed would only end the leader's term.
     if (!ways.empty() && !found.redundancy().why_it_stops()) {
-      const Result<void> done =
-          co_await commit_test_record(seams_, found.identity(), ways[attempt % ways.size()],
-                                      found.configuration.pause_seconds > 0, kTestRecordAnswer);
+      const Result<void> done = co_await commit_test_record(
+          seams_, found.identity(), ways[attempt % ways.size()], kTestRecordAnswer);
       if (done) co_return;
       if (const ErrorCode code = done.error().code();
           code == ErrorCode::kPermission || code == ErrorCode::kRefused) {

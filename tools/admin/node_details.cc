@@ -1,8 +1,5 @@
 #include "tools/admin/node_details.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
@@ -71,15 +68,6 @@ JournalCopyStatus parse_copy_status(const std::string& details, const std::strin
     copy.sync.p99_us = number_in(field_in(one, "sync"), "p99_us");
   }
   return copy;
-}
-
-void add_old_verdicts(QuorumFindings& findings) {
-  for (NodeFinding& node : findings.nodes) {
-    if (!node.state || node.verdict) continue;
-    const Json status = Json::parse(node.details, nullptr, false);
-    node.verdict = fmt::format("{}", fmt::join(texts_in(status, "not_ready"), "; "));
-    if (node.problem.empty()) node.problem = *node.verdict;
-  }
 }
 
 }  // namespace varve

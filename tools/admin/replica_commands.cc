@@ -168,15 +168,6 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
     console.out().write(fmt::format("the election timeout is {} already\n", before));
     co_return;
   }
-  const bool raises = level_of(findings.configuration) < kLeaseLevel;
-  if (const auto unable = findings.who_cannot_read(kLeaseLevel); raises && !unable.empty()) {
-    console.problem(
-        fmt::format("the election timeout stays {}: another one needs feature version {}, and "
-                    "not all nodes and replicas support it:",
-                    before, kLeaseLevel));
-    for (const std::string& line : unable) console.note(line);
-    co_return;
-  }
   const Result<void> done =
       co_await set_lease(console.seams(), findings.identity(), leader->node, lease);
   if (!done) {
@@ -185,11 +176,6 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
   }
   console.out().write(
       fmt::format("the election timeout is {} instead of {}\n", lease_text(lease), before));
-  if (raises)
-    console.out().write(
-        fmt::format("the log has feature version {} now; releases without this setting cannot read "
-                    "it any more\n",
-                    kLeaseLevel));
 }
 
 Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
@@ -199,11 +185,6 @@ Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr)
     console.problem(findings.lack_of_leader());
-  else if (!leader->info.program.is_told())
-    console.problem(
-        fmt::format("{} or the journal nodes have a version of Varve before 0.3.0, "
-                    "which does not take this order",
-                    leader->info.name));
   else
     static_cast<void>(co_await give_order(console, *watch, *leader, wire::ReplicaOrder()));
 }
@@ -218,22 +199,19 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     console.problem(findings.lack_of_leader());
     co_return;
   }
-  // An active replica of version 0.3.0 does not look for this itself.
+  // The leader makes this check too, but only if it gets an order.
   if (const Result<void> newest = findings.check_leader_is_newest(force); !newest) {
     console.problem(newest.error());
     co_return;
   }
   const wire::ProgramInfo& program = leader->info.program;
-  // A log without timers stays readable for 0.4.0.
-  const std::uint32_t level =
-      leader->info.level == kTimersLevel ? kProgramLevel : leader->info.level;
+  const std::uint32_t level = leader->info.level;
   Result<std::string> finalized = std::string();
   // An earlier run may have ended before the image of the version in force.
   if (awaits_upgrade(program) || program.version > 1) {
     const wire::ReplicaOrder order{wire::ReplicaOrder::Kind::kFinalizeUpgrade, force};
     finalized = co_await give_order(console, *watch, *leader, order);
-    // The active replica raises the level for a new version.
-    if (!finalized || (program.newest > program.version && level == kProgramLevel)) co_return;
+    if (!finalized) co_return;
   }
   if (!has_level && finalized->empty()) {
     console.out().write(
@@ -242,6 +220,7 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
   }
   if (!has_level) co_return;
   if (level <= level_of(findings.configuration)) {
+    if (program.newest > program.version) co_return;  // the leader's answer has said all
     console.out().write(
         fmt::format("the log has feature version {}, the newest that release {} needs\n",
                     level_of(findings.configuration), leader->info.version));

@@ -157,7 +157,7 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
     if (const wire::ArbiterView& view = replica.info.arbiter; !view.problem.empty())
       out.write(escaped(fmt::format("{}: arbiter: {}", replica.info.name, view.problem)) + "\n");
   for (const FoundReplica& replica : findings.replicas)
-    for (const HealthFinding& finding : judge_health(replica.info))
+    for (const HealthFinding& finding : judge_health(replica.info.health))
       out.write(escaped(fmt::format("{}: {}", replica.info.name, finding.text)) + "\n");
   print_work(out, findings);
   for (const wire::ReplicaInfo& gone : findings.gone)

@@ -129,7 +129,6 @@ class PlannedStop {
       if (!replicas_.contains(other.info.name))
         if (auto why = why_winner_stalls(findings, other.info, without_stopping)) return why;
     std::string remarks;
-    std::optional<std::string> untold;
     for (const FoundReplica& other : findings.replicas) {
       if (replicas_.contains(other.info.name)) continue;
       const StandbyProof::Verdict verdict = proof_.judge(findings, other, rest_of(findings));
@@ -138,16 +137,10 @@ class PlannedStop {
         return std::nullopt;
       }
       if (verdict.end == StandbyProof::End::kAwaited) awaits_tries_ = true;
-      if (verdict.end == StandbyProof::End::kUntold)
-        untold = fmt::format("a failover to {}: {}; `varve ha transfer` tries it", other.info.name,
-                             verdict.why);
       remarks += fmt::format("; {}: {}", other.info.name, verdict.why);
     }
-    if (!untold || awaits_tries_)
-      return findings.leader()->info.name + " leads, and no other replica is ready to take over" +
-             remarks;
-    untried_.push_back(*std::move(untold));
-    return std::nullopt;
+    return findings.leader()->info.name + " leads, and no other replica is ready to take over" +
+           remarks;
   }
 
   Redundancy rest_of(const ReplicaFindings& findings) const {

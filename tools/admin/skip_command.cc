@@ -93,7 +93,7 @@ class SkipRun {
                                   opened_.journal->lineage()};
     for (const std::string& node : nodes) {
       const Result<void> committed =
-          co_await commit_test_record(console_.seams(), journal, node, true, kWriterPatience);
+          co_await commit_test_record(console_.seams(), journal, node, kWriterPatience);
       if (committed) co_return;
     }
     console_.note("if all nodes restart before a replica leads, run this command again");

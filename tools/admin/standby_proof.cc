@@ -38,7 +38,7 @@ bool StandbyProof::lives(const wire::ReplicaInfo& replica) {
 bool StandbyProof::awaits_arbiter(const wire::ReplicaInfo& replica, const Redundancy& rest) {
   const auto is_left = [&](Uuid disk) { return std::ranges::count(rest.sound, disk) > 0; };
   const auto left = std::ranges::count_if(voting_disks(rest.configuration), is_left);
-  return std::cmp_less(left, majority_of(rest.configuration)) && replica.readiness.is_told() &&
+  return std::cmp_less(left, majority_of(rest.configuration)) &&
          replica.readiness.arbiter_tried_us <= since_us(replica);
 }
 
@@ -54,12 +54,6 @@ StandbyProof::Verdict StandbyProof::judge(const ReplicaFindings& findings,
 
   rest.replicas.clear();  // of a pair it must win the ballot itself
   rest.add(info);
-  if (!info.readiness.is_told()) {
-    if (const auto why = only_with(rest, standby.disks).why_it_stops())
-      return {End::kFailed, "of the nodes that have it as a writer, " + *why};
-    if (!lives(info)) return {End::kAwaited, "it has said nothing since this command began"};
-    return {End::kUntold, "it or its nodes are older than 0.3.0, so no new connection is probed"};
-  }
   std::vector<Uuid> fresh;
   for (const wire::Readiness::Voter& voter : info.readiness.voters)
     if (voter.tried_us > since) fresh.push_back(voter.disk);

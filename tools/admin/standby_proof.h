@@ -25,7 +25,6 @@ class StandbyProof {
     kFailed,
     kBehind,
     kAwaited,  // its next tries have not ended
-    kUntold,   // it makes none or a node drops them, and nothing else speaks against it
     kProved,
   };
   struct Verdict {

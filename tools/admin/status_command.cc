@@ -285,8 +285,7 @@ struct StatusOutput {
     return status.version.backup ? std::nullopt : status.objection;
   }
 
-  std::optional<Error> operator()(ReplicaFindings findings) const {
-    add_old_verdicts(findings);
+  std::optional<Error> operator()(const ReplicaFindings& findings) const {
     auto objection = objection_to_writing(findings);
     if (console.json())
       StatusWriter(console.out(), findings).write(objection);

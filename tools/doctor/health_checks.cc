@@ -17,7 +17,7 @@ const char* check_of_health(HealthFinding::Kind kind) {
 void judge_health_of_replicas(const ReplicaFindings& found, Diagnosis& diagnosis) {
   for (const FoundReplica& replica : found.replicas) {
     const wire::ReplicaInfo& info = replica.info;
-    const std::vector<HealthFinding> findings = judge_health(info);
+    const std::vector<HealthFinding> findings = judge_health(info.health);
     for (const HealthFinding& finding : findings)
       if (finding.is_problem())
         diagnosis.problem(check_of_health(finding.kind), info.name, finding.text, finding.advice);

@@ -66,7 +66,7 @@ Task<TrustSurvey> survey_trust(Seams seams, std::vector<ServerTrust> servers) {
   survey.servers = std::move(servers);
   for (ServerTrust& server : survey.servers) {
     const std::string doing = "asking " + server.address;
-    kj::Promise<Result<std::optional<Trust>>> asking = tls->trust_of(server.address);
+    kj::Promise<Result<Trust>> asking = tls->trust_of(server.address);
     server.trust = co_await within(seams.clock, kTrustPatience, kj::mv(asking), doing);
   }
   co_return survey;
@@ -75,17 +75,12 @@ Task<TrustSurvey> survey_trust(Seams seams, std::vector<ServerTrust> servers) {
 void judge_trust(const TrustSurvey& survey, Diagnosis& diagnosis) {
   Trust all = survey.own;
   for (const ServerTrust& server : survey.servers)
-    if (server.trust) add_trust(all, server.trust->value_or(Trust()));
+    if (server.trust) add_trust(all, *server.trust);
   for (const ServerTrust& server : survey.servers) {
-    const std::optional<Trust> told = server.trust.value_or(std::nullopt);
-    if (told)
-      judge_server(server.subject, *told, all, survey.own, diagnosis);
-    else if (!all.revoked.empty() && !server.trust)
-      diagnosis.unknown(kRevocation, server.subject, server.trust.error().text());
+    if (server.trust)
+      judge_server(server.subject, *server.trust, all, survey.own, diagnosis);
     else if (!all.revoked.empty())
-      diagnosis.problem(kRevocation, server.subject,
-                        "it still accepts revoked certificates: Varve 0.3.0 reads no list",
-                        "upgrade it");
+      diagnosis.unknown(kRevocation, server.subject, server.trust.error().text());
   }
   if (const std::string accepted = revoked_but_accepted(all, survey.own); !accepted.empty())
     diagnosis.warning(kRevocation, "this program", accepted, kCopyAuthorities);

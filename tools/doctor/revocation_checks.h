@@ -16,7 +16,7 @@ namespace varve {
 struct ServerTrust {
   std::string subject;
   std::string address;
-  Result<std::optional<Trust>> trust{};  // nullopt: the server is too old to read a list
+  Result<Trust> trust{};
 };
 
 struct TrustSurvey {

@@ -179,7 +179,7 @@ Task<Result<void>> remove_at_node(Seams seams, const NodeFinding& node) {
       co_await connection->ask(wire::removal_of_copy(node.state->disk));
   if (answer) co_return ok();
   if (answer.error().code() != ErrorCode::kNotFound) co_return fail(answer.error());
-  co_return fail(ErrorCode::kNotFound, "it has lost the copy meanwhile, or is older than 0.8.0");
+  co_return fail(ErrorCode::kNotFound, "it has lost the copy meanwhile");
 }
 
 Task<std::vector<std::string>> remove_at_nodes(Seams seams, const QuorumFindings& found,
