@@ -93,7 +93,7 @@ void Election::begin(const OpenedJournal& journal) {
   links_ = journal.meet(*this);
   core_.meet_at(*links_, id_);
   retry_at_ = seams_.clock.now() + kUntilTheTableIsFull + links_->round_trip();
-  tasks_.add(run());
+  if (!core_.is_engine()) tasks_.add(run());
 }
 
 void Election::begin_reports(const OpenedJournal& journal) {
@@ -123,6 +123,7 @@ wire::ReplicaInfo Election::self() const {
   self.released = released_;
   self.checked = core_.checked();
   self.level = newest_level();
+  self.is_engine = core_.is_engine();
   self.program = core_.program();
   self.background = core_.background();
   self.readiness = readiness();
@@ -135,6 +136,8 @@ wire::ReplicaInfo Election::self() const {
   if (!problem) problem = refusal();
   if (!problem && reports_.get() != nullptr) problem = reports_->refusal();
   if (!problem) problem = core_.problem_of_timers();
+  if (!problem && self.is_engine && !core_.reign())
+    problem = Error(ErrorCode::kNotActive, "it is an Engine, and has no term now");
   if (core_.reign()) self.role = wire::ReplicaRole::kActive;
   if (problem) {
     if (!core_.reign()) self.role = wire::ReplicaRole::kUnfit;
@@ -198,6 +201,7 @@ void Election::on_active() {
   could_not_commit_ = false;
   is_turned_away_ = false;
   if (links_.get() != nullptr) links_->tell();
+  if (reports_.get() != nullptr) reports_->tell();
 }
 
 void Election::on_standby(const Error& why) {
@@ -473,6 +477,8 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
 
 // Once begun it goes on, also when the connection that brought the request ends.
 Task<wire::Answer> Election::transfer(std::string to) {
+  if (core_.is_engine())
+    co_return wire::Refusal::of(Error(ErrorCode::kRefused, "an Engine leads until it is closed"));
   // The operator's address may end with ?elect=yes although the address of this replica does not.
   if (links_.get() == nullptr)
     co_return wire::Refusal::of(Error(

@@ -211,8 +211,8 @@ Task<void> Leader::rescue_state() {
 }
 
 void Leader::end(const Error& error) {
-  // A replica asks the nodes when it cannot follow. An Engine never opens its journal again.
-  const bool asks_nodes = !owner_.is_replica() && !failure_;
+  // A standby asks the nodes when it cannot follow. An Engine never opens its journal again.
+  const bool asks_nodes = config_.is_engine && !failure_;
   if (start_.rescue && (start_.rescue->hear(error) || asks_nodes)) rescues_.add(rescue_state());
   if (failure_) return;
   failure_ = error;
@@ -268,17 +268,9 @@ Task<void> Leader::prepare_stop() {
 }
 
 Task<Result<void>> Leader::close() {
-  co_await prepare_stop();
   co_await tell_all();
   co_await checkpoints_.stop();
-  Result<void> sealed = co_await seal();
-  if (start_.rescue) {
-    const Result<void> starts = co_await start_.rescue->check_before_stop(true);
-    if (sealed) sealed = starts;
-  }
-  if (state_.has_running_checks()) co_await state_.end_checks();
-  state_.close();
-  co_return sealed;
+  co_return co_await seal();
 }
 
 Task<Result<void>> Leader::leave() {
@@ -307,7 +299,6 @@ Task<Result<void>> Leader::seal() {
   auto written = co_await writer_->close();
   auto closed = co_await journal_->close();
   closed_ = true;
-  co_await owner_.on_closed();
   if (start_.rescue) {
     // The last sync may be the first to miss a file.
     if (!written) start_.rescue->hear(written.error());

@@ -24,7 +24,6 @@
 #include "journal/journal.h"
 #include "journal/open/host_images.h"
 #include "library/commit_pipeline.h"
-#include "library/engine_core.h"
 #include "library/leader_checkpoints.h"
 #include "library/leader_config.h"
 #include "library/program_upgrade.h"
@@ -34,21 +33,18 @@ namespace varve {
 
 class TermTimers;
 
-class Leader final : public EngineCore,
-                     private CommitPipeline::Listener,
-                     private ProgramUpgrade::Log {
+class Leader final : private CommitPipeline::Listener, private ProgramUpgrade::Log {
  public:
   // Recovers the state and becomes the writer. A state that is good already, since a standby has
   // kept it up to date, is only brought to the end of the log.
   // Errors: the journal is closed, and `state` is what state.is_good() says.
   static Task<Result<kj::Own<Leader>>> open(Seams seams, kj::Own<Journal> journal,
                                             kj::Own<HostImages> images, LeaderConfig config,
-                                            LiveState& state, SubmitQueue& queue,
-                                            TermStart start = {});
+                                            LiveState& state, SubmitQueue& queue, TermStart start);
 
   Leader(Seams seams, kj::Own<Journal> journal, kj::Own<HostImages> images, LeaderConfig config,
          LiveState& state, SubmitQueue& queue, TermStart start);
-  ~Leader() noexcept(false) override;
+  ~Leader() noexcept(false);
   KJ_DISALLOW_COPY(Leader);
 
   Epoch epoch() const { return writer_->epoch(); }
@@ -61,26 +57,32 @@ class Leader final : public EngineCore,
   // Resolves with that reason. Precondition: this is the first call.
   kj::Promise<Error> when_over();
 
-  void pump() override { commits_.pump(); }
-  kj::Promise<Result<TxId>> checkpoint() override;
+  // The submit queue has something.
+  void pump() { commits_.pump(); }
+  kj::Promise<Result<TxId>> checkpoint();
   // For `varve ha checkpoint`: see Checkpointer::run_next(). Says what it has done, in lines for
   // people.
   kj::Promise<Result<std::string>> checkpoint_on_order();
-  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override;
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override;
+  // See ProgramUpgrade::finalize().
+  kj::Promise<Result<std::string>> finalize_upgrade(bool force);
+  kj::Promise<Result<Outcome>> outcome(Ticket ticket);
   // As Journal's. kBusy also when the term is over.
-  kj::Promise<Result<LogPosition>> newest_end() override;
-  Status status() const override;
-  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override;
+  kj::Promise<Result<LogPosition>> newest_end();
+  Status status() const;
+  // See TermTimers::advance().
+  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by);
   std::optional<Error> problem_of_timers() const;
   std::string lease_delay() const;
   std::vector<BackgroundWork> background() const { return checkpoints_.background(); }
   AppendFacts append_facts() const { return commits_.append_facts(); }
   std::uint64_t image_bytes() const { return images_->newest().bytes; }
   // Call it before the process stops. If the only image is corrupt, it makes a new one, or else
-  // saves the state as for a lost journal (R114). close() does that by itself.
+  // saves the state as for a lost journal (R114).
   Task<void> prepare_stop();
-  Task<Result<void>> close() override;
+  // Answers all that was submitted, waits for an image that is being written, and seals the log.
+  // Precondition: the queue is closed.
+  Task<Result<void>> close();
+  bool is_closed() const { return closed_; }
   // As close(), but an image that is being written is given up: nobody waits for it.
   Task<Result<void>> leave();
 

@@ -15,7 +15,7 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
                               TxId last_mark) {
   applier_ = &applier;
   std::function<kj::Promise<Result<SavedImage>>()> elsewhere;
-  if (owner_.is_replica()) elsewhere = [this] { return standby_images_.make(); };
+  if (!config_.is_engine) elsewhere = [this] { return standby_images_.make(); };
   checkpointer_ = kj::heap<Checkpointer>(
       seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
@@ -48,7 +48,7 @@ Task<void> LeaderCheckpoints::confirm_mark(TxId mark) {
 }
 
 kj::Promise<Result<FrozenState>> LeaderCheckpoints::freeze() {
-  if (!owner_.is_replica()) return applier_->freeze();
+  if (config_.is_engine) return applier_->freeze();
   return owner_.confirm_state().then(
       [this](Result<void>&& confirmed) -> kj::Promise<Result<FrozenState>> {
         if (!confirmed) return Result<FrozenState>(fail(confirmed.error()));
@@ -60,7 +60,7 @@ void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
   // A record of this leader may still commit after abandon().
   if (checkpointer_.get() != nullptr)
     checkpointer_->applied(frame.transactions, frame.frame_bytes());
-  if (frame.frame_kind() == FrameKind::kCheckpointMark && owner_.is_replica())
+  if (frame.frame_kind() == FrameKind::kCheckpointMark && !config_.is_engine)
     owner_.on_mark(applier_->freeze_now(), images_);
 }
 

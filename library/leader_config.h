@@ -44,6 +44,9 @@ struct LeaderConfig {
   std::function<kj::Own<PurgeGate>(Seams, const Journal&)> purge_gate;
   // Hears each second how far a replica is with the load of its state. May be empty.
   std::function<void(const std::string& progress)> on_load;
+  // The replica is an Engine. It leads for one term and never follows. It publishes no view, and
+  // makes its images itself.
+  bool is_engine = false;
   // A journal node would end with this process, so a poison transaction does not fail the start.
   bool has_node_beside = false;
   bool has_own_directory = false;  // see KindTraits
@@ -52,44 +55,35 @@ struct LeaderConfig {
   bool is_far_away() const { return ahead_bytes != UINT64_MAX; }
 };
 
-// The replica or the Engine that a Leader works for. The defaults are those of a process that is
-// alone with its journal.
+// What a Leader needs of the replica that it works for.
 class LeaderOwner {
  public:
-  static LeaderOwner& alone();
-
-  // True: standbys may make the images, and the replicas compare their states.
-  virtual bool is_replica() const { return false; }
-  virtual std::vector<wire::ReplicaInfo> others() const { return {}; }
+  // The other replicas that are alive, each with its last report.
+  virtual std::vector<wire::ReplicaInfo> others() const = 0;
   // nullopt: too few nodes have answered yet.
-  virtual std::optional<KnownReplicas> replicas_of_last_day() const { return KnownReplicas(); }
-  virtual std::chrono::nanoseconds election_timeout() const { return {}; }
-  virtual CallLoad call_load() const { return {}; }
-  virtual std::string wait_cause() const { return {}; }
+  virtual std::optional<KnownReplicas> replicas_of_last_day() const = 0;
+  // 0: the journal has no elections.
+  virtual std::chrono::nanoseconds election_timeout() const = 0;
+  // How long callers wait at all replicas, and where they wait at this replica (R107).
+  virtual CallLoad call_load() const = 0;
+  virtual std::string wait_cause() const = 0;
   // Completes the claim before the leader campaigns. See ReplicaLinks::stand().
-  virtual std::shared_ptr<const void> on_claim(WriterClaim& /*claim*/) { return nullptr; }
-  // The leader has sealed the log.
-  virtual kj::Promise<void> on_closed() { return kj::READY_NOW; }
+  virtual std::shared_ptr<const void> on_claim(WriterClaim& claim) = 0;
 
-  // Only a replica gets these two. The first one resolves when an image of the state may be made.
-  virtual kj::Promise<Result<void>> confirm_state() { return ok(); }
+  // The leader of an Engine calls neither of these two, because an Engine compares no states.
+  // Resolves when an image of the state may be made.
+  virtual kj::Promise<Result<void>> confirm_state() = 0;
   // The leader has applied a checkpoint mark, and this is the state at that mark.
-  virtual void on_mark(FrozenState&& /*state*/, HostImages& /*images*/) {}
+  virtual void on_mark(FrozenState&& state, HostImages& images) = 0;
 
  protected:
   ~LeaderOwner() = default;
 };
 
-inline LeaderOwner& LeaderOwner::alone() {
-  static struct Alone final : LeaderOwner {
-  } owner;  // it has no state
-  return owner;
-}
-
 // How one term begins.
 struct TermStart {
-  LeaderOwner* owner = &LeaderOwner::alone();  // outlives the leader
-  bool force = true;                           // see WriterClaim
+  LeaderOwner* owner = nullptr;  // outlives the leader; never null at Leader::open()
+  bool force = true;             // see WriterClaim
   // A stalled standby reads what is known to be committed before it fences anybody (R90).
   bool catches_up_first = false;
   // Without `force`, the candidate gives up after this time without progress (R91); 0: never.

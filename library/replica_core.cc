@@ -36,7 +36,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
       config_(std::move(config)),
       state_(machine,
              [this] {
-               views_.on_change();
+               if (!config_.is_engine) views_.on_change();
                latest_reads_.on_change();
                applied_.raise();
              }),
@@ -60,16 +60,25 @@ Task<Result<void>> ReplicaCore::load() {
     namespace_id_ = standby_.opened().journal->namespace_id();
     makes_checkpoints_ = checkpoints_by_itself(config_.checkpoint, standby_.opened().journal.get());
   }
-  views_.publish();  // also of an empty log
+  publish_unless_engine();  // also of an empty log
   health_.begin();
   co_return ok();
 }
 
+// A state that an Engine keeps need not have a cheap freeze(), and nobody could read the view.
+void ReplicaCore::publish_unless_engine() {
+  if (!config_.is_engine) views_.publish();
+}
+
 // --- Following ---
+
+void ReplicaCore::follow() {
+  if (!config_.is_engine) standby_.follow();
+}
 
 void ReplicaCore::begin_following(MembersAhead ahead) {
   standby_.set_members_ahead(std::move(ahead));
-  standby_.follow();
+  follow();
 }
 
 // A state of a lost history has no vote: the log may have another one at the same txid.
@@ -93,7 +102,7 @@ Task<void> ReplicaCore::follow_anew() {
   const Turns::Turn turn = co_await roles_.take();
   if (leader_.get() != nullptr || closed_) co_return;
   co_await standby_.stop();
-  standby_.follow();
+  follow();
 }
 
 void ReplicaCore::watch_following(const std::vector<wire::ReplicaInfo>& others,
@@ -120,7 +129,7 @@ std::optional<Error> ReplicaCore::trouble() const {
 // --- Leading ---
 
 std::optional<Epoch> ReplicaCore::reign() const {
-  if (leader_.get() == nullptr || leader_->failure()) return std::nullopt;
+  if (leader_.get() == nullptr || leader_->failure() || leader_->is_closed()) return std::nullopt;
   return leader_->epoch();
 }
 
@@ -176,10 +185,11 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
     Turns::Turn turn = co_await roles_.take();
     if (leader_.get() != nullptr && !leader_->failure()) co_return leader_->epoch();
     if (auto why = unfit()) co_return fail(why->within("becoming the active replica"));
+    CHECK(!config_.is_engine || leader_.get() == nullptr, "an Engine has one term");
     if (leader_.get() != nullptr) {
       reign_ = nullptr;
       auto ended = co_await end_reign(*leader_->failure());
-      standby_.follow();
+      follow();
     }
     // A new term begins only after the user has stopped the work of the last one (R52).
     if (!teller_.is_stopping()) co_return co_await begin_reign(force);
@@ -192,6 +202,8 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
 Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
   co_await standby_.stop();
   auto stood = co_await stand_until_closed(force);
+  // The open of an Engine fails, and leaves the disk as it is.
+  if (!stood && config_.is_engine) co_return fail(stood.error());
   // The log may be purged above this state. The next attempt then loads a newer image.
   for (PurgeRace race; !stood;) {
     const bool is_purged = stood.error().cause() == ErrorCause::kPurged;
@@ -209,7 +221,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     const bool has_rival = code == ErrorCode::kBusy || code == ErrorCode::kFenced;
     if (!has_rival && !closed_) co_await rescue_->audit_nodes();
     co_await rescue_->save();
-    standby_.follow();
+    follow();
     co_return fail(stood.error().within("becoming the active replica"));
   }
   co_return leader_->epoch();
@@ -272,9 +284,10 @@ Task<void> ReplicaCore::watch_reign() {
   const Error why = co_await kj::mv(over);
   teller_.tell_standby(why);  // at once: another replica may lead already
   note_failure_to_lead(why);
+  if (config_.is_engine) co_return;  // the end of its term is final
   const Turns::Turn turn = co_await roles_.take();
   auto ended = co_await end_reign(why);
-  standby_.follow();
+  follow();
 }
 
 // Applies what is committed, and answers every submitter. The state stays.
@@ -292,7 +305,7 @@ Task<Result<void>> ReplicaCore::give_up_reign(Error why) {
   if (leader_.get() == nullptr) co_return ok();
   reign_ = nullptr;
   auto ended = co_await end_reign(std::move(why));
-  standby_.follow();
+  follow();
   co_return ended;
 }
 
@@ -306,10 +319,13 @@ std::vector<wire::ReplicaInfo> ReplicaCore::others() const {
 }
 
 std::optional<KnownReplicas> ReplicaCore::replicas_of_last_day() const {
-  if (links_ == nullptr) return KnownReplicas();
+  // An Engine takes no part in a rolling upgrade, so its schema is active at once.
+  if (links_ == nullptr || config_.is_engine) return KnownReplicas();
   std::optional<std::vector<wire::ReplicaInfo>> away = links_->away();
   if (!away) return std::nullopt;
-  return KnownReplicas{others(), *std::move(away)};
+  KnownReplicas known{others(), *std::move(away)};
+  std::erase_if(known.there, [](const wire::ReplicaInfo& other) { return other.is_engine; });
+  return known;
 }
 
 void ReplicaCore::on_mark(FrozenState&& state, HostImages& images) {
@@ -424,6 +440,7 @@ HealthWatch::Facts ReplicaCore::facts_for_health() {
 }
 
 Status ReplicaCore::status() const {
+  if (config_.is_engine && leader_.get() != nullptr) return leader_->status();
   Status status = reign() ? leader_->status() : Status();
   if (const std::optional<ReplicaProblem> found = problem()) status.failure = found->why.text();
   if (reign()) return status;
@@ -452,6 +469,7 @@ kj::Promise<void> ReplicaCore::inspect(std::function<void()> read) {
 // Another replica has taken over, or the nodes have gone. The submitters have heard of it. A moment
 // later this replica would have been a standby, and those close without an error.
 bool ReplicaCore::is_caused_by_others(ErrorCode code) const {
+  if (config_.is_engine) return false;
   const bool is_silence = code == ErrorCode::kIo || code == ErrorCode::kOutcomeUnknown;
   return code == ErrorCode::kFenced || (is_silence && config_.is_far_away());
 }
@@ -469,13 +487,15 @@ Task<Result<void>> ReplicaCore::close(std::function<kj::Promise<void>()> leave) 
   Result<void> closed = ok();
   if (leader_.get() != nullptr) {
     co_await leader_->prepare_stop();
-    auto ended = co_await end_reign(why);
+    // A short-lived Engine would never complete an image if its close gave the image up.
+    Task<Result<void>> ending = config_.is_engine ? leader_->close() : end_reign(why);
+    auto ended = co_await kj::mv(ending);
     if (!ended && !is_caused_by_others(ended.error().code())) closed = kj::mv(ended);
   }
   co_await standby_.stop();
   auto sealed = co_await standby_.close();
   if (closed) closed = kj::mv(sealed);
-  views_.publish();  // the last one
+  publish_unless_engine();  // the last view
   if (leave) co_await leave();
   auto starts = co_await rescue_->check_before_stop(!why_state_is_wrong());
   if (closed) closed = kj::mv(starts);

@@ -3,6 +3,9 @@
 // when that term is over. It sends each request to the role that it has, and keeps the one list of
 // the replica's problems. An Election or the user decides when it leads.
 //
+// An Engine (LeaderConfig::is_engine) skips the following: its Leader loads the state, and stays
+// after the term, so that each later request gets the reason why the term has ended.
+//
 // Owns:      the state, and the role that it is in.
 // Threads:   the event loop's.
 // Errors:    a standby that cannot read the journal tries again for ever, and status() says why.
@@ -94,6 +97,7 @@ class ReplicaCore final : public LeaderOwner {
   std::optional<Error> problem_of_timers() const {
     return reign() ? leader_->problem_of_timers() : std::nullopt;
   }
+  bool is_engine() const { return config_.is_engine; }
   RoleTeller& teller() { return teller_; }
   // The worst problem of this replica. Its status, its reads and the elections all ask this.
   std::optional<ReplicaProblem> problem() const;
@@ -143,14 +147,17 @@ class ReplicaCore final : public LeaderOwner {
   bool shows(TxId txid) { return views_.shows(txid); }
   std::optional<View> view_with(TxId txid) { return views_.view_with(txid); }
 
-  // These are as in EngineCore.
+  // The submit queue has something.
   void pump();
+  // These are the Leader's. A standby answers outcome() itself, and refuses the other requests.
   kj::Promise<Result<TxId>> checkpoint();
   kj::Promise<Result<std::string>> finalize_upgrade(bool force);
   kj::Promise<Result<Outcome>> outcome(Ticket ticket);
-  Status status() const;
   kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by);
+  Status status() const;
+  // Calls `read` when the state machine may be looked at: at once, unless an image is being loaded.
   kj::Promise<void> inspect(std::function<void()> read);
+  // Answers all that was submitted, and closes the journal. Precondition: the queue is closed.
   // `leave` tells the other replicas that this one has gone. It is called before the check of the
   // next start (protocol R140), so that a failover does not wait for that check.
   Task<Result<void>> close(std::function<kj::Promise<void>()> leave = nullptr);
@@ -158,7 +165,6 @@ class ReplicaCore final : public LeaderOwner {
   kj::Promise<Result<std::string>> checkpoint_on_order();
 
   // LeaderOwner
-  bool is_replica() const override { return true; }
   std::vector<wire::ReplicaInfo> others() const override;
   std::chrono::nanoseconds election_timeout() const override {
     return links_ == nullptr ? std::chrono::nanoseconds(0) : links_->lease();
@@ -176,6 +182,8 @@ class ReplicaCore final : public LeaderOwner {
   Task<void> follow_anew();
   std::optional<Error> why_state_is_wrong() const;
   bool is_stalled() const;
+  void follow();
+  void publish_unless_engine();
   Task<Result<Epoch>> begin_reign(bool force);
   kj::Promise<Result<void>> stand_until_closed(bool force);
   Task<Result<void>> stand(bool force);

@@ -307,6 +307,7 @@ void ServingReplica::pump() {
 
 Status ServingReplica::status() const {
   Status status = core_.status();
+  if (core_.is_engine()) return status;  // its Leader knows all, and no election concerns it
   if (options_.forward) status.queue_bytes = users_queue_.held_bytes();
   if (elects_) {
     status.lease = std::chrono::duration_cast<std::chrono::milliseconds>(election_.links().lease());

@@ -18,7 +18,6 @@
 
 #include "base/tasks.h"
 #include "library/election.h"
-#include "library/engine_core.h"
 #include "library/query/call_runner.h"
 #include "library/query/change_finder.h"
 #include "library/replica_core.h"
@@ -48,7 +47,7 @@ struct ServingOptions {
   IoThreads* io = nullptr;  // outlives the replica; null: the loop serves all connections
 };
 
-class ServingReplica final : public EngineCore, public QueryTaker {
+class ServingReplica final : public QueryTaker {
  public:
   // The referenced objects must outlive the replica. The election is told of each change of role
   // before `events` is.
@@ -86,20 +85,12 @@ class ServingReplica final : public EngineCore, public QueryTaker {
   void query_from_here(std::vector<Query> queries);
   RequestCounts counts() const;
 
-  void pump() override;
-  kj::Promise<Result<TxId>> checkpoint() override { return core_.checkpoint(); }
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return core_.outcome(ticket); }
-  kj::Promise<Result<std::string>> finalize_upgrade(bool force) override {
-    return core_.finalize_upgrade(force);
-  }
-  Status status() const override;
-  kj::Promise<Result<void>> advance_timers(std::chrono::nanoseconds by) override {
-    return core_.advance_timers(by);
-  }
-  kj::Promise<void> inspect(std::function<void()> read) override {
-    return core_.inspect(std::move(read));
-  }
-  Task<Result<void>> close() override;
+  // The user's queue has something.
+  void pump();
+  // That of the core, with what the election knows.
+  Status status() const;
+  // Precondition: the user's queue is closed.
+  Task<Result<void>> close();
 
  private:
   RoleEvents with_own_events(RoleEvents events);

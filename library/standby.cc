@@ -95,6 +95,7 @@ Task<Result<void>> Standby::prepare() {
     if (!rescue_.loss()) rescue_.note(*opened_.journal);
     if (opened_.heed) opened_.heed([this] { return owner_.others(); });
   }
+  if (config_.is_engine) co_return ok();  // its leader loads the state
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
   const TxId start = opened_.journal->start().txid;
   const bool was_loaded = state_.is_good() || state_.failure();

@@ -21,6 +21,7 @@ namespace {
 // The members end in the opposite order: the replica first, and its state last.
 struct Machine {
   std::string name;
+  std::string address;  // of its replica, for clients
   scheduler::Scheduler state;
   std::unique_ptr<varve::EmbeddedNode> node;
   std::unique_ptr<varve::Replica> replica;
@@ -51,7 +52,7 @@ void start_replica(Machine& machine, const std::filesystem::path& directory,
 
   varve::ReplicaOptions roles;
   roles.name = machine.name;
-  roles.address = machine.name;  // on a real machine: HOST:PORT of your server
+  roles.listen = "127.0.0.1:0";  // on a real machine: its name and a fixed port, with TLS
   roles.active = [&machine](const varve::Reign& reign) {
     std::cerr << machine.name + " is active\n";
     const auto message = varve::make_message<scheduler::Operation>(
@@ -63,25 +64,7 @@ void start_replica(Machine& machine, const std::filesystem::path& directory,
 
   roles.start_patience = std::chrono::minutes(10);
   machine.replica = must(varve::Replica::start(options, roles, machine.state));
-}
-
-// Stands for your network, and for your server at that address.
-varve::Result<varve::Committed> call(Machines& machines, const std::string& address,
-                                     const varve::SubmissionId& id, varve::Bytes transaction) {
-  for (Machine& machine : machines)
-    if (machine.name == address && machine.replica)
-      return machine.replica->submit(id, transaction).get();
-  return varve::fail(varve::ErrorCode::kIo, address + " does not answer");
-}
-
-std::unique_ptr<varve::Client> open_client(Machines& machines, const std::string& journal) {
-  varve::ClientOptions options;
-  options.journal = journal;
-  options.send = [&machines](const std::string& address, const varve::SubmissionId& id,
-                             varve::Bytes transaction) {
-    return call(machines, address, id, transaction);
-  };
-  return must(varve::Client::open(options));
+  machine.address = "127.0.0.1:" + std::to_string(machine.replica->port());
 }
 
 varve::Committed submit_job(varve::Client& client, const char* command) {
@@ -118,10 +101,10 @@ int main(int argc, char** argv) {
   std::cerr << "the journal is " + journal + "\n";
   for (Machine& machine : machines) start_replica(machine, directory, journal);
 
-  const auto client = open_client(machines, journal);
+  const auto client = must(varve::Client::open({.journal = journal}));
   submit_job(*client, "make all");
 
-  Machine& failed = *std::ranges::find(machines, must(client->active_address()), &Machine::name);
+  Machine& failed = *std::ranges::find(machines, must(client->active_address()), &Machine::address);
   failed.replica.reset();
   failed.node.reset();
 

@@ -18,8 +18,8 @@
 #include <chrono>
 #include <concepts>
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,24 +40,11 @@ struct ClientOptions {
   // `writers` for submit(), and in `readers` for query().
   TlsFiles tls;
 
-  // Empty, unless transactions must travel by a transport of your own. Your server then gives them
-  // to Engine::submit(id, transaction, done), and sends the result back.
-  //
-  // It sends one to the replica at `address` (ReplicaOptions::address) and waits for its answer.
-  // Nothing interrupts it, so it needs a time-out. The code of an error decides. After kNotActive,
-  // kClosed, kIo, kFenced, kBusy, kNoSpace and kOutcomeUnknown the transaction is sent again,
-  // perhaps to another replica. Any other one goes to the caller. One transaction is under way at a
-  // time: every submit() waits, and calls its completion on the caller's thread.
-  using Send = std::function<Result<Committed>(const std::string& address, const SubmissionId& id,
-                                               Bytes transaction)>;
-  Send send;
-
   std::chrono::milliseconds patience{60'000};  // for one transaction, 1 ms .. 24 h
   LogSink log;                                 // empty: nothing is logged
   StoreOpener stores;                          // as Options::stores
 
-  // host:port of replicas. With these `journal` may be empty, or shared: without ?elect=yes. Not
-  // with `send`.
+  // host:port of replicas. With these `journal` may be empty, or shared: without ?elect=yes.
   std::vector<std::string> replicas;
   // Of transactions without an answer. Above it submit() blocks.
   std::uint64_t queue_bytes_max = 8ull << 20;
@@ -92,7 +79,7 @@ class Client {
   // it was not sent. kNoSpace: the journal has been full for some seconds, and it had no effect.
   // kExpired, kOutOfOrder: see varve/submission.h. After all but the first two, the transactions
   // behind it fail too, as Engine::submit() says.
-  virtual Result<Committed> submit(Bytes transaction) = 0;
+  Result<Committed> submit(Bytes transaction) { return send_and_wait({transaction}); }
 
   // The replica that leads. kBusy: none does within the patience.
   virtual Result<std::string> active_address() = 0;
@@ -100,88 +87,89 @@ class Client {
   // The same as submit() above, without waiting. Any thread. It copies `transaction`. Completions
   // come in the order of submission, on the thread "varve-client", and must not throw. At most 64
   // transactions are under way, and the others wait in a queue.
-  virtual void submit(Bytes transaction, Engine::Completion done) { done(submit(transaction)); }
+  void submit(Bytes transaction, Engine::Completion done) { send({transaction}, done); }
 
   // With a deadline. When it has passed, the result is kOutcomeUnknown, at once and out of order.
   // The transaction keeps its place and may still take effect, so those behind it go on. These two
   // do not wait for room in the queue: they fail with kBusy.
-  virtual Result<Committed> submit(Bytes transaction, Within /*deadline*/) {
-    return submit(transaction);
+  Result<Committed> submit(Bytes transaction, Within deadline) {
+    return send_and_wait({.transaction = transaction, .deadline = deadline});
   }
-  virtual void submit(Bytes transaction, Within deadline, Engine::Completion done) {
-    done(submit(transaction, deadline));
+  void submit(Bytes transaction, Within deadline, Engine::Completion done) {
+    send({.transaction = transaction, .deadline = deadline}, done);
+  }
+
+  // As submit() with a completion, but where the queue is full it returns false at once, without
+  // calling `done`.
+  bool try_submit(Bytes transaction, Engine::Completion done) {
+    return send({.transaction = transaction, .may_block = false}, done);
   }
 
   // Lets StateMachine::query() answer at any fit replica, and returns the answer. It asks again
   // elsewhere until the patience is over. Any thread, but not in a completion.
   // Errors: kRefused, kTooLarge: this query has failed alone. kBusy: no replica has answered within
-  // the patience. kPermission: see `readers`. kInvalidArgument: with ClientOptions::send.
-  virtual Result<Answer> query(Bytes /*question*/, Freshness /*wanted*/ = Latest{}) {
-    return fail(ErrorCode::kInvalidArgument, "a Client with a transport of your own cannot query");
-  }
+  // the patience. kPermission: see `readers`.
+  Result<Answer> query(Bytes question, Freshness wanted = Latest{});
   // The same without waiting. It copies `question`, and never blocks: when the questions without an
   // answer fill queue_bytes_max, it fails with kBusy. Completions come in any order, on the thread
   // "varve-client".
-  virtual void query(Bytes question, Freshness wanted, QueryCompletion done) {
-    done(query(question, wanted));
-  }
+  virtual void query(Bytes question, Freshness wanted, QueryCompletion done) = 0;
   // StateMachine::query_schema() of a replica. The errors are those of query().
-  virtual Result<SchemaInfo> query_schema() { return SchemaInfo{}; }
-
-  // As submit() with a completion, but where the queue is full it returns false at once, without
-  // calling `done`.
-  virtual bool try_submit(Bytes transaction, Engine::Completion done) {
-    submit(transaction, std::move(done));
-    return true;
-  }
+  virtual Result<SchemaInfo> query_schema() = 0;
 
   // As the three functions for queries, for the Calls of the leader (varve/calls.h). A call is not
   // logged, and needs the right of a writer. It is sent again after a failover, so it may run
   // twice.
-  virtual Result<Answer> call_leader(Bytes /*message*/) {
-    return fail(ErrorCode::kInvalidArgument, "a Client with a transport of your own cannot call");
-  }
-  virtual void call_leader(Bytes message, QueryCompletion done) { done(call_leader(message)); }
-  virtual Result<SchemaInfo> schema_of_leader_calls() { return SchemaInfo{}; }
+  Result<Answer> call_leader(Bytes message);
+  virtual void call_leader(Bytes message, QueryCompletion done) = 0;
+  virtual Result<SchemaInfo> call_schema() = 0;
 
   // StateMachine::schema() of the leader. It needs the right of a writer, and not that to read the
-  // log. kRefused: the leader is older than 0.8.0.
-  virtual Result<SchemaInfo> schema_of_leader_transactions() { return SchemaInfo{}; }
+  // log.
+  virtual Result<SchemaInfo> transaction_schema() = 0;
 
   // See varve/watch.h. With `seen` the first answer is one that differs from that.
-  virtual QueryWatch watch_query(Bytes /*question*/, QueryCompletion on_answer,
-                                 SeenAnswer /*seen*/ = {}) {
-    on_answer(fail(ErrorCode::kRefused, "a Client with a transport of your own cannot watch"));
-    return {};
-  }
+  virtual QueryWatch watch_query(Bytes question, QueryCompletion on_answer,
+                                 SeenAnswer seen = {}) = 0;
 
-  // A MessageBytes knows its schema, so these can tell the leader that no union has old bytes. An
-  // older leader then refuses a new field, which it would take for such bytes.
+  // A MessageBytes knows its schema, so these can tell the leader that no union has old bytes. A
+  // leader with an older program then refuses a new field, which it would take for such bytes.
   template <std::same_as<MessageBytes> Message>
   Result<Committed> submit(const Message& message) {
-    return sender_of_messages_that(message.fits_exactly()).submit(message.bytes());
+    return send_and_wait({message.bytes(), message.fits_exactly()});
   }
   template <std::same_as<MessageBytes> Message>
   void submit(const Message& message, Engine::Completion done) {
-    sender_of_messages_that(message.fits_exactly()).submit(message.bytes(), std::move(done));
+    send({message.bytes(), message.fits_exactly()}, done);
   }
   template <std::same_as<MessageBytes> Message>
   Result<Committed> submit(const Message& message, Within deadline) {
-    return sender_of_messages_that(message.fits_exactly()).submit(message.bytes(), deadline);
+    return send_and_wait({message.bytes(), message.fits_exactly(), deadline});
   }
   template <std::same_as<MessageBytes> Message>
   void submit(const Message& message, Within deadline, Engine::Completion done) {
-    sender_of_messages_that(message.fits_exactly())
-        .submit(message.bytes(), deadline, std::move(done));
+    send({message.bytes(), message.fits_exactly(), deadline}, done);
   }
   template <std::same_as<MessageBytes> Message>
   bool try_submit(const Message& message, Engine::Completion done) {
-    return sender_of_messages_that(message.fits_exactly())
-        .try_submit(message.bytes(), std::move(done));
+    return send({message.bytes(), message.fits_exactly(), std::nullopt, false}, done);
   }
 
+ protected:
+  // One call of submit() or try_submit().
+  struct Sending {
+    Bytes transaction;
+    bool fits_exactly = false;  // no union in the transaction has bytes of an old member
+    std::optional<Within> deadline{};
+    bool may_block = true;  // while the queue is full
+  };
+  // False: the queue is full, `may_block` is not set, and `done` is not called.
+  virtual bool send(const Sending& sending, Engine::Completion& done) = 0;
+  // Fails on the thread of the completions, because that thread would wait for itself.
+  virtual Result<void> check_may_wait() const = 0;
+
  private:
-  virtual Client& sender_of_messages_that(bool /*fit_exactly*/) { return *this; }
+  Result<Committed> send_and_wait(const Sending& sending);
 };
 
 }  // namespace varve

@@ -91,11 +91,9 @@ class EmbeddedNode {
 
   // Replaces these three options. A peer that loses a right loses its connections. Any thread but
   // the node's.
-  virtual Result<void> set_names(const std::vector<std::string>& /*writers*/,
-                                 const std::vector<std::string>& /*readers*/,
-                                 const std::vector<std::string>& /*admins*/) {
-    return fail(ErrorCode::kInvalidArgument, "this node cannot change its lists of names");
-  }
+  virtual Result<void> set_names(const std::vector<std::string>& writers,
+                                 const std::vector<std::string>& readers,
+                                 const std::vector<std::string>& admins) = 0;
 };
 
 }  // namespace varve

@@ -361,16 +361,12 @@ class Engine {
   // force. There is no way back but a restore. It makes an image before and after, and waits for
   // both. A second call does what an interrupted one has left. kRefused: a replica of the last day,
   // or a journal node, could not follow, or a replica is newer; kNotActive: this is a standby.
-  virtual Result<void> finalize_upgrade() {
-    return fail(ErrorCode::kInvalidArgument, "this engine cannot finalize an upgrade");
-  }
+  virtual Result<void> finalize_upgrade() = 0;
 
   // For a test on a "memory:" journal: moves its clock ahead by up to ten years, and returns when
   // the timers that are due by then have expired. Real time counts too. kNotActive: this is a
   // standby.
-  virtual Result<void> advance_test_clock(std::chrono::milliseconds /*by*/) {
-    return fail(ErrorCode::kInvalidArgument, "this engine has no clock");
-  }
+  virtual Result<void> advance_test_clock(std::chrono::milliseconds by) = 0;
 };
 
 }  // namespace varve

@@ -259,34 +259,25 @@ class Replica : public Engine {
   virtual Result<View> view(Latest wanted) const = 0;
 
   // Of ReplicaOptions::listen; 0: it does not listen. Any thread.
-  virtual unsigned port() const { return 0; }
+  virtual unsigned port() const = 0;
 
   // Lets StateMachine::query() answer here, in any role. Any thread. It copies `question`, and
   // never blocks. `done` is called on "varve-loop", or by the destructor. Errors: kRefused,
   // kTooLarge, kInvalidArgument: this query has failed alone. kBusy: there is no such view within
   // the time, too many queries are under way, or this replica is not fit. kClosed.
-  virtual void query(Bytes /*question*/, Freshness /*wanted*/, QueryCompletion done) {
-    done(fail(ErrorCode::kRefused, "this replica answers no queries"));
-  }
+  virtual void query(Bytes question, Freshness wanted, QueryCompletion done) = 0;
 
   // Replaces ReplicaOptions::writers and readers. A peer that loses a right loses its connections.
-  virtual Result<void> set_names(const std::vector<std::string>& /*writers*/,
-                                 const std::vector<std::string>& /*readers*/) {
-    return fail(ErrorCode::kInvalidArgument, "this replica cannot change its lists of names");
-  }
+  virtual Result<void> set_names(const std::vector<std::string>& writers,
+                                 const std::vector<std::string>& readers) = 0;
 
   // As query(), for the Calls of the state machine (varve/calls.h), in the name of `caller`. A
   // standby needs ReplicaOptions::forward, and otherwise fails with kNotActive.
-  virtual void call_leader(Bytes /*message*/, const std::string& /*caller*/, QueryCompletion done) {
-    done(fail(ErrorCode::kRefused, "this replica takes no calls"));
-  }
+  virtual void call_leader(Bytes message, const std::string& caller, QueryCompletion done) = 0;
 
   // See varve/watch.h. With `seen` the first answer is one that differs from that.
-  virtual QueryWatch watch_query(Bytes /*question*/, QueryCompletion on_answer,
-                                 SeenAnswer /*seen*/ = {}) {
-    on_answer(fail(ErrorCode::kRefused, "this replica serves no watches"));
-    return {};
-  }
+  virtual QueryWatch watch_query(Bytes question, QueryCompletion on_answer,
+                                 SeenAnswer seen = {}) = 0;
 };
 
 }  // namespace varve

@@ -97,7 +97,7 @@ class Service {
   virtual Result<void> run_until_signal() = 0;
 
   // Of ServiceOptions::api; 0: there is none.
-  virtual unsigned port_of_http_api() const { return 0; }
+  virtual unsigned api_port() const = 0;
 };
 
 }  // namespace varve

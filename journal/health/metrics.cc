@@ -228,8 +228,9 @@ void write_copies_and_replicas(PrometheusWriter& out, const NodeStatus& status) 
     out.family(family.name, "gauge", family.help);
     for (const Found& found : all)
       for (const FoundReplica& replica : found.replicas)
-        out.sample({{"journal", found.journal}, {"replica", replica.info.name}},
-                   family.value(replica, found));
+        if (!replica.info.is_engine)  // the alert VarveNoStandby counts these samples
+          out.sample({{"journal", found.journal}, {"replica", replica.info.name}},
+                     family.value(replica, found));
   }
   write_health(out, all);
 }

@@ -262,7 +262,8 @@ const SeenHeartbeat* HeartbeatBoard::writer() const {
 std::vector<const SeenHeartbeat*> HeartbeatBoard::replicas() const {
   std::vector<const SeenHeartbeat*> there;
   for (const auto& [process, heard] : notes_)
-    if (is_there(heard) && !heard.note.replica.name.empty()) there.push_back(&heard);
+    if (is_there(heard) && !heard.note.replica.name.empty() && heard.note.replica.is_listed())
+      there.push_back(&heard);
   std::ranges::stable_sort(there, [](const SeenHeartbeat* a, const SeenHeartbeat* b) {
     return std::tie(a->note.replica.name, b->heard_at) <
            std::tie(b->note.replica.name, a->heard_at);
@@ -273,7 +274,8 @@ std::vector<const SeenHeartbeat*> HeartbeatBoard::replicas() const {
 std::vector<wire::ReplicaInfo> HeartbeatBoard::away() const {
   std::map<std::string, wire::ReplicaInfo> by_name;
   for (const auto& [process, heard] : notes_) {
-    if (is_there(heard) || heard.note.replica.name.empty()) continue;
+    if (is_there(heard) || heard.note.replica.name.empty() || heard.note.replica.is_engine)
+      continue;
     wire::ReplicaInfo& last = by_name[heard.note.replica.name];
     if (heard.note.wall_us < last.since_wall_us) continue;
     last = heard.note.replica;

@@ -131,6 +131,9 @@ class HeartbeatLinks final : public ReplicaLinks {
   // --- This process's note ---
 
   Task<void> write_on() {
+    // Without elections nobody needs the note of a candidate. So an Engine whose open fails has
+    // written nothing.
+    while (!board_.place().elects && !voice_.self().is_listed()) co_await told_.wait();
     auto written = urgent_part(own_);
     std::optional<nanoseconds> shown_at;
     while (true) {
@@ -349,6 +352,7 @@ class HeartbeatLinks final : public ReplicaLinks {
   // The last note of each name stays for a day, for `varve ha status`.
   bool is_old(const SeenHeartbeat& heard) const {
     if (board_.is_there(heard) || heard.note.replica.epoch >= own_.replica.epoch) return false;
+    if (heard.note.replica.is_engine) return true;
     if (heard.note.replica.name.empty() || now() - heard.heard_at > kNoteKept) return true;
     return std::ranges::any_of(board_.notes(), [&](const auto& other) {
       return other.second.note.replica.name == heard.note.replica.name &&

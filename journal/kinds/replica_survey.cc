@@ -73,7 +73,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       found.namespace_id = heard->note.namespace_id;
       found.is_certain = true;
       wire::ReplicaInfo replica = heard->note.replica;
-      if (found.find(replica.name) != nullptr && replica.problem.empty())
+      if (found.find(replica.name) != nullptr && replica.problem.empty() && !replica.is_engine)
         replica.problem = "this name is used twice: give each replica its own name";
       found.replicas.push_back({std::move(replica), ""});
     }
@@ -152,8 +152,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     return lease;
   }
 
-  // Without elections, only a replica of 0.8.0 or later writes notes. The code kBusy says that
-  // another writer may be running.
+  // Without elections, a command writes no notes, and neither does an Engine of 0.8.0. The code
+  // kBusy says that such a writer may be running.
   Error why_none_reports(const ReplicaFindings& found) const {
     const SeenHeartbeat* last = board_.writer();
     if (last != nullptr && !last->note.left && !last->note.replica.name.empty())
@@ -165,9 +165,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
                                     ? ""
                                     : fmt::format("{} has stopped, and ", last->note.replica.name);
     return {ErrorCode::kBusy,
-            fmt::format("{}no replica writes heartbeats to {}. An Engine writes none, nor does a "
-                        "replica that is still loading or is older than 0.8.0: there, see "
-                        "`varve log stat`, and let the program call checkpoint()",
+            fmt::format("{}no replica writes heartbeats to {}. A replica that is still "
+                        "loading writes none, nor does an Engine of 0.8.0: see `varve log stat`",
                         stopped, found.journal)};
   }
 
@@ -189,12 +188,12 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     if (!has_heard_all())
       return Error(ErrorCode::kBusy,
                    "the heartbeat object of an active replica has not changed yet");
-    // Without elections, an Engine and a replica of 0.7.0 lead without a note.
+    // Without elections, a command and an Engine of 0.8.0 lead without a note.
     if (!board_.place().elects && board_.claimed().value > 0 && writer == nullptr &&
         !found.replicas.empty())
       return Error(ErrorCode::kBusy,
-                   fmt::format("the writer of epoch {} has no heartbeat: it has ended, or it is an "
-                               "Engine, or older than 0.8.0",
+                   fmt::format("the writer of epoch {} has no heartbeat: it has ended, or it is a "
+                               "command or an Engine of 0.8.0",
                                board_.claimed().value));
     if (!found.replicas.empty()) return found.why_none_stands();
     return board_.place().elects ? no_notes() : why_none_reports(found);

@@ -14,6 +14,7 @@
 #include "journal/node/peer_rights.h"
 #include "journal/node/upkeep/image_keeper.h"
 #include "journal/node/upkeep/repair_options.h"
+#include "varve/version.h"
 
 namespace varve {
 
@@ -21,7 +22,7 @@ struct NodeOptions {
   std::string name;       // for people
   std::string directory;  // root; made when it is missing (its parent must exist)
   std::string listen;     // host:port; port 0: any
-  std::string version;
+  std::string version = VARVE_VERSION;
   LocalLogOptions log;
   SessionLimits session;
   // A batch up to this is written on the loop itself, while there is one journal only.

@@ -32,9 +32,7 @@ class ElectionVoice {
   virtual wire::ReplicaInfo self() const = 0;
   // Called when an operator asks to transfer the lead to the replica named `to`.
   virtual Task<wire::Answer> transfer(std::string to) = 0;
-  virtual Task<wire::Answer> obey(wire::ReplicaOrder /*order*/) {
-    co_return wire::Refusal::of(Error(ErrorCode::kRefused, "this writer takes no orders"));
-  }
+  virtual Task<wire::Answer> obey(wire::ReplicaOrder order) = 0;
 };
 
 // An operator's pause of the elections. While it lasts, no replica campaigns by itself (R51).

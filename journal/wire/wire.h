@@ -208,6 +208,8 @@ struct ReplicaInfo {
   // node or store remembers an Engine that has ended.
   bool is_engine = false;
 
+  // False for an Engine before and after its term, which concerns no other process.
+  bool is_listed() const { return !is_engine || role == ReplicaRole::kActive; }
   // It is a standby, and has tried that the journal would take it as the writer.
   bool can_take_over() const {
     return role == ReplicaRole::kStandby && readiness.as_writer == Readiness::AsWriter::kTaken;

@@ -3,15 +3,16 @@
 #include <fmt/format.h>
 
 #include <functional>
-#include <future>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "journal/wire/oldest_peer.h"
 #include "library/api/client_loop.h"
 #include "library/api/replica_start.h"
 #include "library/submit/querier.h"
@@ -85,20 +86,6 @@ class ConnectedClient final : public Client {
     return ok();
   }
 
-  void submit(Bytes transaction, Engine::Completion done) override {
-    plain_.submit(transaction, std::move(done));
-  }
-  bool try_submit(Bytes transaction, Engine::Completion done) override {
-    return plain_.try_submit(transaction, std::move(done));
-  }
-  void submit(Bytes transaction, Within deadline, Engine::Completion done) override {
-    plain_.submit(transaction, deadline, std::move(done));
-  }
-  Result<Committed> submit(Bytes transaction) override { return plain_.submit(transaction); }
-  Result<Committed> submit(Bytes transaction, Within deadline) override {
-    return plain_.submit(transaction, deadline);
-  }
-
   Result<std::string> active_address() override {
     TRY(check_may_wait());
     return thread_->ask<std::string>([this] { return wait_for_leader(); });
@@ -107,27 +94,16 @@ class ConnectedClient final : public Client {
   void query(Bytes question, Freshness wanted, QueryCompletion done) override {
     inbox_.add(question, wanted, std::move(done));
   }
-  Result<Answer> query(Bytes question, Freshness wanted) override {
-    return wait_for<Answer>([&](auto done) { inbox_.add(question, wanted, std::move(done)); });
-  }
   Result<SchemaInfo> query_schema() override { return ask_for_schema(false); }
 
   void call_leader(Bytes message, QueryCompletion done) override {
     inbox_.add(message, Latest(), std::move(done), true);
   }
-  Result<Answer> call_leader(Bytes message) override {
-    return wait_for<Answer>([&](auto done) { call_leader(message, std::move(done)); });
-  }
-  Result<SchemaInfo> schema_of_leader_calls() override { return ask_for_schema(true); }
+  Result<SchemaInfo> call_schema() override { return ask_for_schema(true); }
 
-  Result<SchemaInfo> schema_of_leader_transactions() override {
-    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([&](auto done) {
-                       inbox_.add(as_bytes(kSchemaOfTransactions), std::nullopt, std::move(done),
-                                  true);
-                     }));
-    if (answer.txid.value != kIsOfTransactions)
-      return fail(ErrorCode::kRefused,
-                  "the schema of transactions needs a leader with Varve 0.8.0");
+  Result<SchemaInfo> transaction_schema() override {
+    ASSIGN_OR_RETURN(Answer answer, ask_without_view(kSchemaOfTransactions, true));
+    if (answer.txid.value != kIsOfTransactions) return fail(peer_is_too_old("the leader"));
     return SchemaInfo{std::move(answer.reply.data), answer.reply.code, "transactions"};
   }
 
@@ -136,65 +112,37 @@ class ConnectedClient final : public Client {
   }
 
  private:
-  // The forms of submit(), for transactions that are known to have no residue or for the others.
-  class Sender final : public Client {
-   public:
-    Sender(ConnectedClient& client, bool is_exact) : client_(client), is_exact_(is_exact) {}
+  using Full = SubmitQueue::Full;
 
-    void submit(Bytes transaction, Engine::Completion done) override {
-      add(transaction, done, client_.thread_->is_current() ? Full::kPass : Full::kBlock);
+  bool send(const Sending& sending, Engine::Completion& done) override {
+    const Submission submission{.transaction = sending.transaction,
+                                .is_exact = sending.fits_exactly};
+    if (sending.deadline) {
+      submit_within(submission, *sending.deadline, std::move(done));
+      return true;
     }
-    bool try_submit(Bytes transaction, Engine::Completion done) override {
-      return add(transaction, done, Full::kRefuse);
-    }
-    void submit(Bytes transaction, Within deadline, Engine::Completion done) override {
-      client_.submit_within(*this, transaction, deadline, std::move(done));
-    }
-    Result<Committed> submit(Bytes transaction) override {
-      return client_.wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });
-    }
-    Result<Committed> submit(Bytes transaction, Within deadline) override {
-      return client_.wait_for<Committed>(
-          [&](auto done) { submit(transaction, deadline, std::move(done)); });
-    }
-    Result<std::string> active_address() override { return client_.active_address(); }
-
-   private:
-    using Full = SubmitQueue::Full;
-    bool add(Bytes transaction, Engine::Completion& done, Full full) {
-      return client_.queue_.submit({.transaction = transaction, .is_exact = is_exact_}, done, full);
-    }
-
-    ConnectedClient& client_;
-    const bool is_exact_;
-  };
-
-  Client& sender_of_messages_that(bool fit_exactly) override {
-    return fit_exactly ? exact_ : plain_;
+    const Full waiting = thread_->is_current() ? Full::kPass : Full::kBlock;
+    return queue_.submit(submission, done, sending.may_block ? waiting : Full::kRefuse);
   }
-  void submit_within(Sender& sender, Bytes transaction, Within deadline, Engine::Completion done);
+  void submit_within(const Submission& submission, Within deadline, Engine::Completion done);
 
+  Result<Answer> ask_without_view(std::string_view question, bool is_call) {
+    TRY(check_may_wait());
+    return wait_for_completion<Answer>([&](QueryCompletion done) {
+      inbox_.add(as_bytes(question), std::nullopt, std::move(done), is_call);
+    });
+  }
   Result<SchemaInfo> ask_for_schema(bool of_calls) {
-    ASSIGN_OR_RETURN(Answer answer, wait_for<Answer>([&](auto done) {
-                       inbox_.add({}, std::nullopt, std::move(done), of_calls);
-                     }));
+    ASSIGN_OR_RETURN(Answer answer, ask_without_view("", of_calls));
     return SchemaInfo{std::move(answer.reply.data), answer.reply.code,
                       of_calls ? "calls" : "queries", answer.txid.value};
   }
 
-  Result<void> check_may_wait() const {
+  Result<void> check_may_wait() const override {
     if (!thread_->is_current()) return ok();
     return fail(ErrorCode::kInvalidArgument,
                 "a completion waits for its own Client, or for one that shares its thread: pass "
                 "another completion there");
-  }
-  // Calls `ask` with a completion, and blocks until that completion is called.
-  template <typename T, typename Ask>
-  Result<T> wait_for(const Ask& ask) {
-    TRY(check_may_wait());
-    const auto promise = std::make_shared<std::promise<Result<T>>>();
-    ask([promise](Result<T> done) { promise->set_value(std::move(done)); });
-    return promise->get_future().get();
   }
 
   // --- Called only on the loop ---
@@ -230,8 +178,6 @@ class ConnectedClient final : public Client {
 
   const ClientOptions options_;
   const std::optional<JournalUrl> journal_;
-  Sender plain_{*this, false};
-  Sender exact_{*this, true};
   SubmitQueue queue_;
   QueryInbox inbox_;
   std::unique_ptr<Watches> watches_;  // set by start()
@@ -278,7 +224,7 @@ void ConnectedClient::refuse(const std::shared_ptr<DeadlineCompletion>& waiting,
     thread_->post([waiting, why] { waiting->answer(fail(why)); });
 }
 
-void ConnectedClient::submit_within(Sender& sender, Bytes transaction, Within deadline,
+void ConnectedClient::submit_within(const Submission& submission, Within deadline,
                                     Engine::Completion done) {
   const auto waiting = std::make_shared<DeadlineCompletion>(std::move(done));
   Engine::Completion answer = [waiting](Result<Committed> result) {
@@ -292,7 +238,7 @@ void ConnectedClient::submit_within(Sender& sender, Bytes transaction, Within de
     return Error(ErrorCode::kOutcomeUnknown,
                  fmt::format("no answer within {} ms; it may still take effect", time.count()));
   };
-  if (!sender.try_submit(transaction, answer)) {
+  if (!queue_.submit(submission, answer, Full::kRefuse)) {
     late = [] { return Error(ErrorCode::kBusy, "not sent: the queue is full (queue_bytes_max)"); };
     refuse(waiting, answer, late());
   }

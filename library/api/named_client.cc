@@ -1,6 +1,5 @@
 #include "varve/named_client.h"
 
-#include <future>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,20 +16,6 @@ class LoopReplica::NamedClient final : public Client {
  public:
   NamedClient(LoopReplica& replica, std::string name) : replica_(replica), name_(std::move(name)) {}
 
-  using Client::submit;
-  void submit(Bytes transaction, Engine::Completion done) override {
-    admit(transaction, done, true);
-  }
-  bool try_submit(Bytes transaction, Engine::Completion done) override {
-    return admit(transaction, done, false);
-  }
-  Result<Committed> submit(Bytes transaction) override {
-    return wait_for<Committed>([&](auto done) { submit(transaction, std::move(done)); });
-  }
-  // The base class would wait here, which a completion must not do.
-  void submit(Bytes transaction, Within /*deadline*/, Engine::Completion done) override {
-    submit(transaction, std::move(done));
-  }
   Result<std::string> active_address() override {
     return replica_.active().map([](ActiveReplica leader) { return std::move(leader.address); });
   }
@@ -38,42 +23,26 @@ class LoopReplica::NamedClient final : public Client {
   void query(Bytes question, Freshness wanted, QueryCompletion done) override {
     replica_.inbox_.add(question, wanted, std::move(done), false, name_);
   }
-  Result<Answer> query(Bytes question, Freshness wanted) override {
-    return wait_for<Answer>([&](auto done) { query(question, wanted, std::move(done)); });
-  }
   void call_leader(Bytes message, QueryCompletion done) override {
     replica_.call_leader(message, name_, std::move(done));
-  }
-  Result<Answer> call_leader(Bytes message) override {
-    return wait_for<Answer>([&](auto done) { call_leader(message, std::move(done)); });
   }
   QueryWatch watch_query(Bytes question, QueryCompletion on_answer, SeenAnswer seen) override {
     return replica_.watches_->start(question, std::move(on_answer), seen, name_);
   }
 
-  Result<SchemaInfo> query_schema() override { return replica_.machine().query_schema(); }
-  Result<SchemaInfo> schema_of_leader_calls() override {
-    return schema_of_calls(replica_.machine());
-  }
-  Result<SchemaInfo> schema_of_leader_transactions() override {
-    return schema_of_machine(replica_.machine());
-  }
+  Result<SchemaInfo> query_schema() override { return replica_.machine_.query_schema(); }
+  Result<SchemaInfo> call_schema() override { return schema_of_calls(replica_.machine_); }
+  Result<SchemaInfo> transaction_schema() override { return schema_of_machine(replica_.machine_); }
 
  private:
-  bool admit(Bytes transaction, Engine::Completion& done, bool may_wait) {
-    return replica_.admit(replica_.queue(), {.transaction = transaction, .peer = &name_}, done,
-                          may_wait);
+  bool send(const Sending& sending, Engine::Completion& done) override {
+    return replica_.admit(replica_.queue_, {.transaction = sending.transaction, .peer = &name_},
+                          done, sending.may_block);
   }
-
-  // Calls `ask` with a completion, and blocks until that completion is called.
-  template <typename T, typename Ask>
-  Result<T> wait_for(const Ask& ask) {
-    if (replica_.loop().is_current())
-      return fail(ErrorCode::kInvalidArgument,
-                  "a completion waits for its own replica: pass another completion there");
-    const auto promise = std::make_shared<std::promise<Result<T>>>();
-    ask([promise](Result<T> done) { promise->set_value(std::move(done)); });
-    return promise->get_future().get();
+  Result<void> check_may_wait() const override {
+    if (!replica_.loop_->is_current()) return ok();
+    return fail(ErrorCode::kInvalidArgument,
+                "a completion waits for its own replica: pass another completion there");
   }
 
   LoopReplica& replica_;

@@ -88,6 +88,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   LeaderConfig config = leader_config(parts.options, parts.url, parts.backup);
   config.on_load = parts.host.on_load;
   config.has_node_beside = parts.host.has_node;
+  config.is_engine = parts.host.is_engine;
   config.meter = parts.meter;
   started.name = roles.name.empty() ? config.writer_name : roles.name;
   config.replica_name = started.name;
@@ -109,10 +110,9 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
       seams, std::move(opener), std::move(config), std::move(serving), parts.queue, parts.published,
       parts.machine, parts.query_workers == nullptr ? seams.workers : *parts.query_workers,
       parts.events);
-  started.replica = core.get();
   CO_TRY(co_await core->start());
   if (listener.get() != nullptr) core->listen(kj::mv(listener));
-  started.core = kj::mv(core);
+  started.replica = kj::mv(core);
   co_return ok();
 }
 

@@ -61,10 +61,11 @@ class StartAttempts {
   std::string said_;
 };
 
-// What a Service tells its replica, and hears of its start.
+// What a Service or an Engine tells its replica, and hears of its start.
 struct ServiceHooks {
   std::function<void(const std::string& progress)> on_load;  // see LeaderConfig
   bool has_node = false;
+  bool is_engine = false;  // see LeaderConfig
   // Is called if the journal is in use, and one of its members has no copy. Empty: nobody asks.
   std::function<void()> on_member_without_copy;
   SharedWithHttp* http = nullptr;  // outlives the replica
@@ -91,9 +92,8 @@ struct ReplicaParts {
 };
 
 struct StartedReplica {
-  kj::Own<EngineCore> core;
-  ServingReplica* replica = nullptr;  // the same object
-  std::string name;                   // in the elections
+  kj::Own<ServingReplica> replica;
+  std::string name;  // in the elections
   std::string address;
   unsigned port = 0;  // 0: the replica does not listen
 };

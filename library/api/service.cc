@@ -92,7 +92,7 @@ class WholeService final : public Service {
   Replica& replica() override { return *replica_; }
   EmbeddedNode* node() override { return node_.get(); }
   unsigned http_port() const override { return http_port_; }
-  unsigned port_of_http_api() const override { return api_port_; }
+  unsigned api_port() const override { return api_port_; }
 
   Result<void> reload() override {
     Result<void> first = ok();

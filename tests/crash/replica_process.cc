@@ -5,6 +5,7 @@
 #include "base/result.h"
 #include "journal/local/local_journal.h"
 #include "library/api/options.h"
+#include "tests/library/lone_leader.h"
 
 namespace varve {
 
@@ -39,8 +40,8 @@ Task<Result<void>> ReplicaProcess::start() {
   config.checkpoint = checkpoint_policy(options_);
   config.image_chunk_bytes = options_.image_chunk_bytes;
   auto host = kj::heap<HostImages>(world_.seams(), kj::mv(*images), **journal);
-  auto replica = co_await Leader::open(world_.seams(), kj::mv(*journal), kj::mv(host),
-                                       std::move(config), state_, queue_);
+  auto replica = co_await open_lone_leader(world_.seams(), kj::mv(*journal), kj::mv(host),
+                                           std::move(config), state_, queue_);
   if (!replica) co_return fail(replica.error());
   replica_ = kj::mv(*replica);
   co_return ok();
@@ -48,7 +49,7 @@ Task<Result<void>> ReplicaProcess::start() {
 
 Task<Result<void>> ReplicaProcess::stop() {
   queue_.close(Error(ErrorCode::kClosed, "not submitted: the process is stopping"));
-  auto closed = co_await replica_->close();
+  auto closed = co_await close_lone_leader(*replica_, state_);
   co_return kj::mv(closed);
 }
 

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <mutex>
@@ -25,12 +26,13 @@ using ::testing::HasSubstr;
 class ClientTest : public ::testing::Test {
  protected:
   struct Server {
+    std::string address;
     LedgerMachine state;
     std::unique_ptr<Replica> replica;
   };
 
   void SetUp() override { quorum_.start(directory_); }
-  // One more resource manager. Its address is its number.
+  // One more resource manager.
   void start_server() {
     const std::string number = std::to_string(servers_.size());
     Options options;
@@ -38,27 +40,22 @@ class ClientTest : public ::testing::Test {
     options.image_directory = directory_.path("images" + number);
     ReplicaOptions roles;
     roles.name = "rm" + number;
-    roles.address = number;
+    roles.listen = "127.0.0.1:0";
     auto server = std::make_unique<Server>();
     auto replica = Replica::start(options, roles, server->state);
     ASSERT_TRUE(replica) << replica.error().text();
     server->replica = std::move(*replica);
+    server->address = "127.0.0.1:" + std::to_string(server->replica->port());
     const std::lock_guard lock(mutex_);
     servers_.push_back(std::move(server));
   }
   Server& server(const std::string& address) {
     const std::lock_guard lock(mutex_);
-    return *servers_.at(std::stoul(address));
+    return **std::ranges::find(servers_, address, [](const auto& one) { return one->address; });
   }
   ClientOptions options() {
     ClientOptions options;
     options.journal = quorum_.url();
-    options.send = [this](const std::string& address, const SubmissionId& id,
-                          Bytes transaction) -> Result<Committed> {
-      Result<Committed> done = server(address).replica->submit(id, transaction).get();
-      if (++sent_ % 5 == 0) return tl::unexpected(Error(ErrorCode::kIo, "the answer is lost"));
-      return done;
-    };
     return options;
   }
 
@@ -66,7 +63,6 @@ class ClientTest : public ::testing::Test {
   EmbeddedQuorum quorum_;
   std::mutex mutex_;
   std::vector<std::unique_ptr<Server>> servers_;  // under mutex_
-  std::atomic<unsigned> sent_{0};
 };
 
 TEST_F(ClientTest, submits_again_and_each_transaction_takes_effect_once) {
@@ -89,7 +85,6 @@ TEST_F(ClientTest, submits_again_and_each_transaction_takes_effect_once) {
     const auto address = (*client)->active_address();
     ASSERT_TRUE(address) << address.error().text();
     EXPECT_TRUE(server(*address).replica->close());
-    if (std::stoul(*address) % 2 != servers_.size() % 2) continue;  // its name is still taken
     start_server();
   }
   submitting.join();
@@ -111,7 +106,7 @@ TEST_F(ClientTest, says_that_nobody_leads) {
   const Result<Committed> refused = (*client)->submit(as_bytes("x"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kBusy);
-  EXPECT_THAT(refused.error().text(), HasSubstr("nobody leads"));
+  EXPECT_THAT(refused.error().text(), HasSubstr("no replica"));
 }
 
 TEST(ClientOptionsTest, are_checked) {
@@ -120,9 +115,6 @@ TEST(ClientOptionsTest, are_checked) {
   options.replicas = {"no port"};
   EXPECT_THAT(Client::open(options).error().text(), HasSubstr("ClientOptions::replicas"));
   options.replicas.clear();
-  options.send = [](const std::string&, const SubmissionId&, Bytes) -> Result<Committed> {
-    return Committed{};
-  };
   options.patience = milliseconds(0);
   EXPECT_THAT(Client::open(options).error().text(), HasSubstr("ClientOptions::patience"));
   options.patience = milliseconds(1);

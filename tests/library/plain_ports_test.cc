@@ -54,7 +54,7 @@ class PlainPorts : public ::testing::Test {
   }
   std::string at_api(const std::string& host = "localhost") const {
     RealSeams real;
-    return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->port_of_http_api()),
+    return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->api_port()),
                                "/v1/openapi.json", std::chrono::seconds(60), host);
   }
   void expect_service() const {

@@ -46,16 +46,13 @@ TEST(ReplacedMembersTest, R78_a_client_finds_the_leader_when_its_first_members_a
   ASSERT_TRUE(real.mailbox().run_until(kj::mv(formatting)));
   LedgerMachine state;
   ReplicaOptions roles;
-  roles.address = "the only replica";
+  roles.listen = "127.0.0.1:0";
   const auto replica = Replica::start(options, roles, state);
   ASSERT_TRUE(replica) << replica.error().text();
 
   ClientOptions client_options;
   client_options.journal = options.journal;
   client_options.patience = std::chrono::seconds(10);
-  client_options.send = [&](const std::string&, const SubmissionId& id, Bytes transaction) {
-    return (*replica)->submit(id, transaction).get();
-  };
   const auto client = Client::open(client_options);
   ASSERT_TRUE(client) << client.error().text();
   ASSERT_TRUE((*client)->active_address());
@@ -71,7 +68,7 @@ TEST(ReplacedMembersTest, R78_a_client_finds_the_leader_when_its_first_members_a
 
   const auto active = (*client)->active_address();
   ASSERT_TRUE(active) << active.error().text();
-  EXPECT_EQ(*active, roles.address);
+  EXPECT_EQ(*active, "127.0.0.1:" + std::to_string((*replica)->port()));
 }
 
 }  // namespace

@@ -33,7 +33,8 @@ class WithoutNodes : public ::testing::TestWithParam<std::string> {
   }
   Replica& start(std::size_t i) {
     const std::string name = std::to_string(i);
-    auto started = Replica::start(options(name), {.name = name, .address = name}, states_.at(i));
+    auto started =
+        Replica::start(options(name), {.name = name, .listen = "127.0.0.1:0"}, states_.at(i));
     if (!started) throw std::runtime_error(started.error().text());
     replicas_.at(i) = std::move(*started);
     return *replicas_.at(i);
@@ -41,9 +42,6 @@ class WithoutNodes : public ::testing::TestWithParam<std::string> {
   std::unique_ptr<Client> client() {
     ClientOptions options;
     options.journal = address_;
-    options.send = [this](const std::string& address, const SubmissionId& id, Bytes transaction) {
-      return replicas_.at(std::stoul(address))->submit(id, transaction).get();
-    };
     return Client::open(options).value();
   }
   std::vector<std::string> latest(std::size_t i) {

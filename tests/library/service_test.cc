@@ -192,7 +192,7 @@ TEST_F(ServiceTest, answers_a_new_http_connection_while_its_loop_is_busy) {
     ASSERT_NO_FATAL_FAILURE(start(options));
     const auto fetch = [this] {
       RealSeams real;
-      return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->port_of_http_api()),
+      return testing::fetch_page(real, fmt::format("127.0.0.1:{}", service_->api_port()),
                                  "/v1/openapi.json", std::chrono::seconds(10));
     };
     EXPECT_THAT(fetch(), HasSubstr("/v1/submit"));

@@ -75,14 +75,12 @@ class SimReplica {
         options, own, url_, images_, *queue_, *published_, *machine_, std::move(events), backup};
     parts.meter = meter;
     ASSIGN_OR_RETURN(StartedReplica started, world_.wait(start_standby(seams(), parts)));
-    core_ = kj::mv(started.core);
-    replica_ = started.replica;
+    replica_ = kj::mv(started.replica);
     return ok();
   }
   // The process is gone; what it wrote is still with the operating system.
   void kill() {
     replica_ = nullptr;
-    core_ = nullptr;
     stopped_ = nullptr;
     wakes_.clear();
     queue_.reset();
@@ -105,7 +103,7 @@ class SimReplica {
     if (is_in_standby()) std::exchange(stopped_, nullptr)();
   }
   Election& elections() { return *replica_->election(); }
-  bool leads() { return replica_ != nullptr && replica_->core().reign().has_value(); }
+  bool leads() { return replica_.get() != nullptr && replica_->core().reign().has_value(); }
 
   void submit(std::string transaction) {
     ++under_way_;
@@ -160,7 +158,7 @@ class SimReplica {
     return {own.clock, *mounted, own.network, own.random, own.workers, own.log, own.stores};
   }
   void pump() {
-    if (replica_ != nullptr) replica_->pump();
+    if (replica_.get() != nullptr) replica_->pump();
   }
 
   SimWorld& world_;
@@ -174,8 +172,7 @@ class SimReplica {
   Tasks wakes_;
   std::size_t under_way_ = 0;
   std::uint64_t number_ = 0;
-  ServingReplica* replica_ = nullptr;
-  kj::Own<EngineCore> core_;
+  kj::Own<ServingReplica> replica_;
 };
 
 }  // namespace varve

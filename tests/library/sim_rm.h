@@ -16,6 +16,7 @@
 #include "library/api/options.h"
 #include "library/leader.h"
 #include "tests/library/ledger_machine.h"
+#include "tests/library/lone_leader.h"
 #include "tests/support/sim/sim_world.h"
 
 namespace varve {
@@ -71,8 +72,8 @@ class SimRm {
                         .checkpoint = checkpoint_policy(options),
                         .image_chunk_bytes = options.image_chunk_bytes,
                         .skip = options.skip_transaction};
-    auto replica =
-        co_await Leader::open(seams(), kj::mv(*journal), kj::mv(host), config, *state_, *queue_);
+    auto replica = co_await open_lone_leader(seams(), kj::mv(*journal), kj::mv(host), config,
+                                             *state_, *queue_);
     if (!replica) co_return fail(replica.error());
     replica_ = kj::mv(*replica);
     co_return Result<void>();
@@ -118,7 +119,7 @@ class SimRm {
 
   Result<void> stop() {
     queue_->close(Error(ErrorCode::kClosed, "closing"));
-    auto closed = world_.wait(replica_->close());
+    auto closed = world_.wait(close_lone_leader(*replica_, *state_));
     kill();
     return closed;
   }

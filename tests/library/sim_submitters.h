@@ -204,7 +204,7 @@ class SimServer final : public SimSubmitter {
   bool shows(TxId txid) override { return published_.newest().txid() >= txid; }
 
  private:
-  void pump() override { started_.core->pump(); }
+  void pump() override { started_.replica->pump(); }
 
   const JournalUrl journal_;
   PublishedView published_;

@@ -5,6 +5,7 @@
 #include "journal/local/local_journal.h"
 #include "journal/open/image_check.h"
 #include "library/api/options.h"
+#include "tests/library/lone_leader.h"
 
 namespace varve::testing {
 
@@ -62,8 +63,8 @@ Task<Result<void>> ObservatoryWorld::open() {
                       .checkpoint = checkpoint_policy(options),
                       .image_chunk_bytes = options.image_chunk_bytes};
   state_.emplace(machine_);
-  CO_ASSIGN_OR_RETURN(replica_, co_await Leader::open(world_.seams(), kj::mv(journal), kj::mv(host),
-                                                      config, *state_, *queue_));
+  CO_ASSIGN_OR_RETURN(replica_, co_await open_lone_leader(world_.seams(), kj::mv(journal),
+                                                          kj::mv(host), config, *state_, *queue_));
   co_return ok();
 }
 
@@ -90,7 +91,7 @@ void ObservatoryWorld::checkpoint() {
 
 void ObservatoryWorld::stop() {
   queue_->close(Error(ErrorCode::kClosed, "closing"));
-  take(world_.wait(replica_->close()));
+  take(world_.wait(close_lone_leader(*replica_, *state_)));
   kill();
 }
 

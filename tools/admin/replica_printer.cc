@@ -202,7 +202,8 @@ void print_replica_metrics(TextSink& out, const ReplicaFindings& findings) {
   // A replica that has restarted may be there twice.
   std::map<std::string, bool> fit;
   for (const FoundReplica& replica : findings.replicas)
-    fit[replica.info.name] |= replica.info.role != wire::ReplicaRole::kUnfit;
+    if (!replica.info.is_engine)  // the alert VarveNoStandby counts these samples
+      fit[replica.info.name] |= replica.info.role != wire::ReplicaRole::kUnfit;
   metrics.family("varve_journal_replica_fit", "gauge", "0 when the replica cannot lead, else 1.");
   for (const auto& [name, is_fit] : fit)
     metrics.sample({{"journal", findings.journal}, {"replica", name}},

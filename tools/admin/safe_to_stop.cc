@@ -91,7 +91,7 @@ class PlannedStop {
   }
 
   std::optional<std::string> objection_of_replicas(const ReplicaFindings& findings) {
-    if (findings.replicas.empty() && !had_replicas_) {  // an Engine writes, or nobody
+    if (findings.replicas.empty() && !had_replicas_) {  // nobody writes, or no replica
       if (findings.hearing == 0 && !findings.gone.empty())
         untried_.emplace_back("a write: all replicas have left, and nobody writes");
       return std::nullopt;
@@ -103,8 +103,10 @@ class PlannedStop {
     return std::nullopt;
   }
 
+  // No standby follows an Engine. Its successor is the business of the user's own election.
   bool stops_leader(const ReplicaFindings& findings) const {
-    return findings.leader() != nullptr && replicas_.contains(findings.leader()->info.name);
+    const FoundReplica* leader = findings.leader();
+    return leader != nullptr && !leader->info.is_engine && replicas_.contains(leader->info.name);
   }
 
   // It stays.

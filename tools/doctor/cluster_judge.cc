@@ -155,6 +155,7 @@ void judge_standbys(const ClusterState& state, Diagnosis& out) {
   using End = StandbyProof::End;
   const ReplicaFindings& found = state.found;
   if (found.leader() == nullptr) return;
+  if (found.replicas.size() == 1 && found.leader()->info.is_engine) return;  // it wants none
   if (found.replicas.size() == 1 && !state.elects) return;  // such a journal may admit no other
   if (found.replicas.size() == 1)
     return out.warning("standby", state.subject, "there is none, so nobody can take over",

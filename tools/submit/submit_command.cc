@@ -312,7 +312,7 @@ Task<void> learn_log_schema(JournalConsole& console, const RequestOptions& optio
 Result<void> learn_query_schema(Client& client, bool of_calls, RequestReader& reader,
                                 ReplyPrinter& printer) {
   ASSIGN_OR_RETURN(const SchemaInfo schema,
-                   of_calls ? client.schema_of_leader_calls() : client.query_schema());
+                   of_calls ? client.call_schema() : client.query_schema());
   TRY(printer.use_schema(schema));
   return reader.use_schema(schema.compiled, schema.transaction_type);
 }
@@ -374,7 +374,7 @@ int send_requests(const RequestOptions& options, const RequestReader& reader, Re
 Result<void> learn_leaders_schema(const RequestOptions& options, const JournalUrl& url,
                                   ReplyPrinter& printer, RequestReader& reader) {
   ASSIGN_OR_RETURN(const auto client, open_command_client(options, url, printer));
-  ASSIGN_OR_RETURN(const SchemaInfo schema, client->schema_of_leader_transactions());
+  ASSIGN_OR_RETURN(const SchemaInfo schema, client->transaction_schema());
   return reader.use_schema(schema.compiled, schema.transaction_type);
 }
 

@@ -21,7 +21,7 @@ constexpr std::size_t kNamesakeAddressBytesMax = 300;
 ReplicaTable::Row::Row(ReplicaTable& table, wire::ReplicaInfo replica, PassedQuestions& questions)
     : table_(table), id_(replica.id) {
   CHECK(!table.has_namesake(replica));
-  table.forget_gone(replica.name);
+  if (!replica.is_engine) table.forget_gone(replica.name);
   table_.entries_.emplace(id_, Entry{std::move(replica), &questions});
   table_.changed_();
 }
@@ -54,7 +54,10 @@ bool ReplicaTable::has_vote_between(TxId after, TxId last) const {
 
 bool ReplicaTable::has_namesake(const wire::ReplicaInfo& replica) const {
   return std::ranges::any_of(entries_, [&](const auto& entry) {
-    return entry.first == replica.id || entry.second.replica.name == replica.name;
+    // An Engine fences the one before it, which may have the same name and still be connected.
+    const wire::ReplicaInfo& other = entry.second.replica;
+    return entry.first == replica.id ||
+           (other.name == replica.name && !other.is_engine && !replica.is_engine);
   });
 }
 
@@ -77,6 +80,7 @@ bool ReplicaTable::note_turned_away(const wire::ReplicaInfo& replica) {
 std::vector<wire::ReplicaInfo> ReplicaTable::all() const {
   std::vector<wire::ReplicaInfo> all;
   for (const auto& [id, entry] : entries_) {
+    if (!entry.replica.is_listed()) continue;
     all.push_back(entry.replica);
     if (entry.namesake.empty() || clock_.now() >= entry.namesake_until) continue;
     std::string& problem = all.back().problem;
@@ -86,6 +90,7 @@ std::vector<wire::ReplicaInfo> ReplicaTable::all() const {
 }
 
 void ReplicaTable::remember(wire::ReplicaInfo replica) {
+  if (replica.is_engine) return;
   if (gone_.size() == kGoneMax) gone_.erase(gone_.begin());
   replica.since_wall_us = clock_.wall_us();
   gone_.push_back({std::move(replica), clock_.now()});
@@ -113,7 +118,7 @@ PassedQuestions* ReplicaTable::active() const {
 
 PassedQuestions* ReplicaTable::named(const std::string& name) const {
   for (const auto& [id, entry] : entries_)
-    if (entry.replica.name == name) return entry.questions;
+    if (entry.replica.name == name && !entry.replica.is_engine) return entry.questions;
   return nullptr;
 }
 

@@ -19,8 +19,13 @@ using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 
 struct Bystander final : ElectionVoice {
-  wire::ReplicaInfo self() const override { return {.id = {7, 7}, .name = "bystander"}; }
+  wire::ReplicaInfo self() const override {
+    return {.id = {7, 7}, .name = "bystander", .version = release};
+  }
   Task<wire::Answer> transfer(std::string /*to*/) override { return obey({}); }
+  Task<wire::Answer> obey(wire::ReplicaOrder /*order*/) override { co_return wire::Done(); }
+
+  std::string release = "0.8.0";
 };
 
 TEST(ElectionLinks, R78_a_learner_with_an_old_log_leads_no_replica_away_from_the_members) {

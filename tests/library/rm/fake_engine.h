@@ -72,6 +72,8 @@ class FakeEngine : public Engine {
   void inspect(const std::function<void()>& read) override { read(); }
   Result<void> reload_certificates() override { return {}; }
   Result<TxId> checkpoint() override { return TxId{txid_}; }
+  Result<void> finalize_upgrade() override { return {}; }
+  Result<void> advance_test_clock(std::chrono::milliseconds) override { return {}; }
   Status status() const override { return {}; }
   Result<void> close() override {
     if (!std::exchange(closed_, true)) log_.release();

@@ -160,7 +160,7 @@ TEST_F(OddProgram, an_http_client_repeats_plain_bytes) {
       varve::ServiceOptions{.engine = options_, .replica = roles_, .api = "127.0.0.1:0"},
       counter_));
   for (int sent = 0; sent < 2; ++sent)
-    EXPECT_EQ(http_body(service->port_of_http_api(),
+    EXPECT_EQ(http_body(service->api_port(),
                         "POST /v1/submit HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n"
                         "varve-client: a b\r\nVARVE-NUMBER: 1\r\ncontent-length: 1\r\n\r\n\xff"),
               counter_.reply);

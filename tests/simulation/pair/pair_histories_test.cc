@@ -301,26 +301,6 @@ TEST_F(TwoMachines, R66_without_an_arbiter_a_pair_keeps_its_level_and_needs_both
   EXPECT_EQ(until_written(seconds(3)), seconds(3));
 }
 
-TEST_F(TwoMachines, R66_an_older_replica_that_is_away_keeps_the_level_down) {
-  struct OlderReplica final : ElectionVoice {
-    wire::ReplicaInfo self() const override {
-      return {.id = {7, 7}, .name = "rm9", .level = kBallotLevel - 1};
-    }
-    Task<wire::Answer> transfer(std::string) override { co_return wire::Done(); }
-  } older;
-  cluster.start_all(2);
-  cluster.format(2);
-  auto links = kj::heap<ElectionLinks>(cluster.client(kSpare), cluster.copy(1).identity(),
-                                       cluster.url(2).hosts, older);
-  rest(seconds(1));
-  links = nullptr;
-  rest(seconds(1));
-  for (const unsigned host : {1u, 2u}) start_host(host);
-  work(seconds(10));
-  EXPECT_EQ(level_of(configuration_at(1)), 1u);
-  EXPECT_THAT(status_of(leader()).copies.arbiter_problem, HasSubstr("start or upgrade rm9"));
-}
-
 TEST_F(TwoMachines, a_replica_with_a_newer_image_than_the_stale_copy_says_for_whom_it_waits) {
   start();
   let_the_first_go_on_alone();

@@ -139,7 +139,7 @@ class LateWorkers final : public Workers {
 struct Host::Life {
   explicit Life(Launch its_launch)
       : launch(std::move(its_launch)), queue(queue_options(launch.options), [this] {
-          wakes.add(kj::evalLater([this] { started.core->pump(); }));
+          wakes.add(kj::evalLater([this] { started.replica->pump(); }));
         }) {}
   ~Life() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
@@ -263,7 +263,7 @@ ReplicaCore& Host::core() const {
 }
 
 Status Host::status() const {
-  Status status = life_->started.core->status();
+  Status status = life_->started.replica->status();
   if (life_->backup) status.backup = life_->backup->status();
   return status;
 }
@@ -362,7 +362,7 @@ bool Host::is_closed() const {
 Task<void> Host::end() {
   lose_patience();
   life_->queue.close(Error(ErrorCode::kClosed, "not submitted: the engine is closing"));
-  const Result<void> closed = co_await life_->started.core->close();
+  const Result<void> closed = co_await life_->started.replica->close();
   if (!closed) met(closed.error());
   life_->closed = true;
 }

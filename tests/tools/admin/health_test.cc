@@ -522,7 +522,7 @@ TEST_F(HealthTest, the_doctor_reads_the_log_and_the_images_of_a_directory) {
   ASSERT_TRUE(world().wait(server.start()));
   ASSERT_TRUE(world().wait(server.replica().core().lead()));
   EXPECT_THAT(doctor(), AllOf(HasSubstr("ok log"), HasSubstr("it has no image")));
-  const Result<TxId> image = world().wait(server.replica().checkpoint());
+  const Result<TxId> image = world().wait(server.replica().core().checkpoint());
   ASSERT_TRUE(image);
   EXPECT_THAT(doctor(), AllOf(HasSubstr(fmt::format("newest image has txid {}", image->value)),
                               Not(HasSubstr("unknown "))));

@@ -9,6 +9,7 @@
 #include "library/api/options.h"
 #include "library/leader.h"
 #include "library/rm/encoder.h"
+#include "tests/library/lone_leader.h"
 #include "tools/history/explain.h"
 #include "tools/history/replay.h"
 #include "tools/history/rm_records.h"
@@ -73,14 +74,14 @@ Result<void> RmWorld::start(std::string name, TxId skip) {
       .writer_name = name, .host = name, .checkpoint = checkpoint_policy(options), .skip = skip};
   writer_ = std::make_unique<Writer>(options);
   ASSIGN_OR_RETURN(writer_->leader,
-                   world_.wait(Leader::open(seams, kj::mv(journal), kj::mv(host), config,
-                                            writer_->state, writer_->queue)));
+                   world_.wait(open_lone_leader(seams, kj::mv(journal), kj::mv(host), config,
+                                                writer_->state, writer_->queue)));
   return ok();
 }
 
 void RmWorld::stop() {
   writer_->queue.close(Error(ErrorCode::kClosed, "closing"));
-  CHECK(world_.wait(writer_->leader->close()).has_value());
+  CHECK(world_.wait(close_lone_leader(*writer_->leader, writer_->state)).has_value());
   writer_.reset();
 }
 

@@ -1,0 +1,226 @@
+// The life of a LoopReplica: its threads, its start and its end.
+#include "library/api/loop_replica.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/real/control_groups.h"
+#include "base/real/descriptors.h"
+#include "base/result.h"
+#include "base/start_thread.h"
+#include "journal/kinds/journal_kind.h"
+#include "library/api/apply_watchdog.h"
+#include "library/api/backup_thread.h"
+#include "library/api/host_meter.h"
+#include "library/api/memory_journal.h"
+#include "library/api/query_threads.h"
+#include "library/api/reign_door.h"
+
+namespace varve {
+namespace {
+
+constexpr const char* kLoopName = "varve-loop";
+constexpr std::chrono::milliseconds kCancelLookInterval{50};
+
+// Several threads log, and none of them tests the sink first.
+Options with_shared_log(Options options) {
+  if (!options.log) options.log = [](LogLevel, std::string_view) {};
+  options.log = one_line_at_a_time(std::move(options.log));
+  return options;
+}
+
+ReplicaOptions with_connections_that_fit(ReplicaOptions roles, const LogSink& log) {
+  if (!roles.listen.empty())
+    roles.connections_max =
+        connections_that_fit(roles.connections_max, DescriptorShare::kMainListener, log);
+  return roles;
+}
+
+}  // namespace
+
+// --- The start ---
+
+Result<std::unique_ptr<LoopReplica>> LoopReplica::start_with(Options options, ReplicaOptions roles,
+                                                             StateMachine& machine,
+                                                             ServiceHooks host,
+                                                             const std::stop_token& cancel) {
+  if (options.writer_name.empty()) options.writer_name = roles.name;
+  TRY(check_options(options));
+  TRY(place_in_memory(options));
+  ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
+  TRY(check_replica_options(options, roles, url));
+  ASSIGN_OR_RETURN(std::string images, image_path(options));
+  std::unique_ptr<LoopReplica> replica;
+  TRY(start_thread([&] {
+    replica = std::make_unique<LoopReplica>(std::move(options), std::move(roles), machine);
+  }));
+  replica->host_ = std::move(host);
+  replica->cancel_ = cancel;
+  TRY(replica->start(images, url));
+  return replica;
+}
+
+LoopReplica::LoopReplica(Options options, ReplicaOptions roles, StateMachine& machine)
+    : options_(with_shared_log(std::move(options))),
+      roles_(with_connections_that_fit(std::move(roles), options_.log)),
+      machine_(machine) {}
+
+Result<void> LoopReplica::start(const std::string& image_path, const JournalUrl& url) {
+  LoopThread::Options loop{.name = kLoopName, .seams = {}, .tls = options_.tls};
+  loop.seams.worker_threads = options_.image_threads;
+  loop.seams.log = options_.log;
+  loop.seams.stores = options_.stores;
+  // Spinning for a disk's thread pays. Spinning for nodes would take the processors from the nodes
+  // that run on this machine.
+  if (kind_of(url).traits().far_away) loop.seams.longest_spin = std::chrono::nanoseconds(0);
+  if (!options_.backup.empty()) {
+    ASSIGN_OR_RETURN(backup_, BackupThread::start(options_));
+  }
+  ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
+  ASSIGN_OR_RETURN(watchdog_, start_apply_watchdog(machine_, options_.log));
+  TRY(loop_->ask<void>([&] { return open_replica(image_path, url); }));
+  if (backup_) backup_->begin([this] { return status().role == Status::Role::kActive; });
+  return ok();
+}
+
+Task<Result<void>> LoopReplica::open_replica(std::string image_path, JournalUrl url) {
+  const Seams seams = loop_->seams();
+  move_wall_clock({});
+  door_ = std::make_shared<ReignDoor>(
+      ReignDoor::Calls{std::bind_front(&LoopReplica::submit_in_reign, this),
+                       std::bind_front(&LoopReplica::view_in_reign, this),
+                       std::bind_front(&LoopReplica::resign_in_reign, this)});
+  watches_ = std::make_unique<Watches>(
+      seams.clock, [this](std::function<void()> work) { loop_->post(std::move(work)); },
+      [this] {
+        return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
+      });
+  const unsigned io_count = roles_.io_threads.value_or(io_threads_for(usable_cores()));
+  // Also on a small machine: the JSON of a crowd would delay each commit, and the leader lease.
+  const bool adds_one_for_http = io_count == 0 && !roles_.io_threads && host_.http != nullptr;
+  if (!roles_.listen.empty() || host_.http != nullptr)
+    io_threads_ = std::make_unique<RealIoThreads>(*loop_, adds_one_for_http ? 1 : io_count,
+                                                  adds_one_for_http);
+  RoleEvents events;
+  events.active = [this](Epoch epoch, std::shared_ptr<const ReignHold> hold) {
+    reign_ = Reign(epoch, std::move(hold), door_);
+    if (roles_.active) callbacks_.post([this, reign = reign_] { roles_.active(reign); });
+  };
+  events.standby = [this](const Error& why, RoleEvents::Stopped stopped) {
+    callbacks_.post([this, why, stopped = std::move(stopped)] { call_standby(why, stopped); });
+  };
+  events.beside_standby = [this](std::function<void()> work) { callbacks_.post(std::move(work)); };
+  auto threads = kj::heap<QueryThreads>(seams, loop_->mailbox(), roles_.query_threads);
+  auto call_threads = kj::heap<QueryThreads>(seams, loop_->mailbox(), roles_.query_threads);
+  HostMeter meter;
+  CO_TRY(
+      start_thread([&] { meter = real_host_meter(loop_->mailbox(), options_, url, image_path); }));
+  const ReplicaParts parts{options_,
+                           roles_,
+                           std::move(url),
+                           std::move(image_path),
+                           queue_,
+                           published_,
+                           machine_,
+                           std::move(events),
+                           [this] { return backup_status(); },
+                           threads.get(),
+                           &leader_queue_,
+                           host_,
+                           call_threads.get(),
+                           door_,
+                           std::move(meter),
+                           io_threads_.get()};
+  kj::Promise<Result<StartedReplica>> starting = start_standby(seams, parts);
+  if (cancel_.stop_possible()) starting = starting.exclusiveJoin(until_cancelled(seams.clock));
+  CO_ASSIGN_OR_RETURN(StartedReplica started, co_await kj::mv(starting));
+  name_ = std::move(started.name);
+  address_ = std::move(started.address);
+  port_ = started.port;
+  kj::Own<ServingReplica> replica = started.replica.attach(kj::mv(threads), kj::mv(call_threads));
+  if (host_.is_engine) CO_TRY(co_await replica->core().lead());
+  replica_ = kj::mv(replica);
+  co_return ok();
+}
+
+Task<Result<StartedReplica>> LoopReplica::until_cancelled(Clock& clock) {
+  while (!cancel_.stop_requested()) co_await clock.after(kCancelLookInterval);
+  co_return fail(ErrorCode::kClosed, "the start is cancelled");
+}
+
+// --- The ways onto the loop ---
+
+Result<void> LoopReplica::check_not_on_loop(const char* function) const {
+  if (!loop_->is_current()) return ok();
+  Error error(
+      ErrorCode::kInvalidArgument,
+      fmt::format(
+          "Engine::{}() was called on the thread {}, in a completion perhaps: it waits for that "
+          "thread, so call it on another one",
+          function, kLoopName));
+  options_.log(LogLevel::kError, error.text());
+  return fail(std::move(error));
+}
+
+void LoopReplica::pump() {
+  if (replica_.get() != nullptr)
+    replica_->pump();
+  else
+    queue_.tell_refused();
+}
+
+// --- The end ---
+
+Result<void> LoopReplica::close() {
+  TRY(check_not_on_loop("close"));
+  std::unique_lock lock(closing_);
+  if (!closed_) {
+    queue_.close(Error(ErrorCode::kClosed, "not submitted: the engine is closing"));
+    const bool backs_up = backup_ && status().role == Status::Role::kActive;
+    closed_ = loop_->ask<void>([this] { return close_replica(); });
+    if (backup_) backup_->finish(backs_up);
+  }
+  Result<void> closed = *closed_;
+  lock.unlock();  // active() and standby() may call close() too
+  published_.end();
+  callbacks_.drain();
+  return closed;
+}
+
+Task<Result<void>> LoopReplica::close_replica() {
+  if (!has_core()) co_return ok();
+  auto closed = co_await replica_->close();
+  questions_.clear();
+  last_status_ = replica_->status();
+  replica_ = nullptr;
+  watchdog_ = {};  // the machine may go after close()
+  co_return closed;
+}
+
+LoopReplica::~LoopReplica() noexcept {
+  CHECK(!callbacks_.is_current(),
+        "a Replica is destroyed in one of its own functions active() and standby(): do it on "
+        "another thread");
+  inbox_.close();
+  if (!loop_) return;
+  CHECK(!loop_->is_current(),
+        "an Engine is destroyed on its own thread varve-loop, in a completion perhaps: do it on "
+        "another thread");
+  const Result<void> closed = LoopReplica::close();
+  if (!closed) options_.log(LogLevel::kError, closed.error().within("closing").text());
+  if (door_ != nullptr) door_->shut();
+  // Each submitter gets its completion, also one that has submitted after the close.
+  const Result<void> told = loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
+    if (watches_ != nullptr) watches_->close();
+    io_threads_ = nullptr;
+    while (leader_queue_.tell_refused() || queue_.tell_refused()) {
+    }
+    return ok();
+  });
+  CHECK(told);
+  loop_ = nullptr;
+}
+
+}  // namespace varve
