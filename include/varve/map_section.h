@@ -8,8 +8,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>    // as detail/released_names.h says
-#include <mutex>  // the same
 #include <utility>
 #include <vector>
 
@@ -32,8 +30,8 @@ std::vector<RecordProducer> parts_of(const FrozenMap<Key, Bytes>& map) {
 }
 
 // Records may come in any order, as after an import. A key that is there twice is an error. Of the
-// records whose keys are equal and have a NaN the last one stays, because 0.5.0 could store
-// several.
+// records whose keys are equal and have a NaN the last one stays, because an image of 0.5.0 can
+// hold several.
 //
 // MapKey is the map's type of key, if Key only converts to it.
 //

@@ -33,7 +33,6 @@
 #include "varve/detail/map_iterator.h"
 #include "varve/detail/map_tree.h"
 #include "varve/detail/map_usage.h"
-#include "varve/detail/released_names.h"
 #include "varve/detail/sorted_run.h"
 #include "varve/types.h"
 
@@ -73,8 +72,6 @@ class MapView {
   }
 
  protected:
-  friend const detail::Node* const& root_of_map(const MapView& map) { return map.root_; }
-
   MapView() = default;
   explicit MapView(const detail::Node* root) : root_(root) {}
 

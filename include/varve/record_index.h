@@ -60,12 +60,6 @@ class IndexedRecords {
   std::default_sentinel_t end() const { return {}; }
 
  protected:
-  IndexedRecords(const MapView<Entry, detail::NoValue>& entries, const typename Map::All& records,
-                 detail::KeySource source, const std::uint64_t* changes)
-      : record_source_(Ranged::source_of_own(entries, source, changes)) {
-    record_source_.records = &records.record_source_;
-    record_source_.index_parts = detail::sample_of_key<Key>().count;
-  }
   explicit IndexedRecords(const detail::RecordSource& source) : record_source_(source) {}
   IndexedRecords(const IndexedRecords&) = delete;
 

@@ -19,7 +19,6 @@
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <variant>  // as detail/released_names.h says
 
 #include "varve/capnp.h"
 #include "varve/detail/key_function.h"
@@ -30,7 +29,6 @@
 #include "varve/map_section.h"
 #include "varve/record_range.h"
 #include "varve/record_reading.h"
-#include "varve/record_section.h"
 #include "varve/state_machine.h"
 
 namespace varve {
@@ -77,9 +75,6 @@ class RecordMap final : public Records<Record, key_of> {
               const detail::ChangeOf<Record>& change) requires detail::HasText<Key> {
     return map_.change(key.parts, change);
   }
-  bool change(const detail::ConvertsToAll auto& key, const detail::ChangeOf<Record>& change) {
-    return this->change<void>(key, change);
-  }
 
   // False when there is none.
   template <typename = void>
@@ -89,7 +84,6 @@ class RecordMap final : public Records<Record, key_of> {
   bool erase(const detail::WholeKey<Key>& key) requires detail::HasText<Key> {
     return map_.erase(key.parts);
   }
-  bool erase(const detail::ConvertsToAll auto& key) { return erase<void>(key); }
   void clear() { map_.clear(); }
 
   // The records as they were when the state was frozen. `view`: of this state machine, or of

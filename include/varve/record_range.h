@@ -15,20 +15,15 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <iterator>
-#include <memory>
 #include <ranges>
-#include <stdexcept>
 #include <type_traits>
 #include <utility>
-#include <variant>  // as detail/released_names.h says
 
 #include "varve/detail/key_function.h"
 #include "varve/detail/range_state.h"
 #include "varve/detail/whole_key.h"
 #include "varve/persistent_map.h"
-#include "varve/record_section.h"
 
 namespace varve {
 
@@ -37,25 +32,12 @@ class RecordRange {
   static constexpr bool kIsOfIndex = std::is_same_v<Value, detail::NoValue> && requires(Key key) {
     key.second;
   };
-  using ReadAt = Reader (*)(const detail::RangeCursor&);
 
  public:
-  using Entries = MapView<Key, Value>;
-  using Read = std::function<Reader(const detail::MapIterator<Key, Value>&)>;
-  // Negative for the keys before the range, and positive for the keys after it. Empty: all keys.
-  using Order = std::function<int(const Key&)>;
-
-  // `changes` counts the changes of a live map, and is null for a frozen map.
-  RecordRange(const Entries& entries, detail::KeySource source, const std::uint64_t* changes,
-              Read read, Order order)
-      : state_(std::make_shared<Own>(source_of_own(entries, source, changes), std::move(read),
-                                     std::move(order))),
-        read_(Own::read_at) {}
-
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
   // key, and the map's key.
   template <typename = void>
-  RecordRange after(Key key) const {  // NOLINT(*-value-param): as released
+  RecordRange after(const Key& key) const {
     return after_parts(parts_of(key));
   }
   RecordRange after(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
@@ -64,7 +46,6 @@ class RecordRange {
     else
       return after_parts(parts_of(key.whole()));
   }
-  RecordRange after(const detail::ConvertsToAll auto& key) const { return after<void>(key); }
   template <typename Given>
   requires(kIsOfIndex && !detail::NamesKey<Given, Key>) RecordRange after(Given&& /*one*/)
   const {
@@ -98,10 +79,8 @@ class RecordRange {
     using iterator_concept = std::forward_iterator_tag;  // NOLINT(*-identifier-naming)
 
     Iterator() = default;  // at the end
-    Iterator(const RecordRange& range, std::size_t rank)
-        : at_(range.state_, rank), read_(range.read_) {}
 
-    Reader operator*() const { return read_(at_); }
+    Reader operator*() const { return detail::read_record<Reader>(at_.record()); }
     Iterator& operator++() { return at_.step(), *this; }
     Iterator operator++(int) {
       Iterator before = *this;
@@ -112,10 +91,9 @@ class RecordRange {
 
    private:
     friend class RecordRange;
-    explicit Iterator(const RecordRange& range) : at_(range.state_), read_(range.read_) {}
+    explicit Iterator(const RecordRange& range) : at_(range.state_) {}
 
     detail::RangeCursor at_;
-    ReadAt read_ = nullptr;
   };
   Iterator begin() const { return Iterator(*this); }
   std::default_sentinel_t end() const { return {}; }
@@ -125,11 +103,8 @@ class RecordRange {
   friend class Records;
   template <typename, auto>
   friend class IndexedRecords;
-  explicit RecordRange(const detail::RecordSource& source) : state_(source), read_(read_at) {}
+  explicit RecordRange(const detail::RecordSource& source) : state_(source) {}
 
-  static Reader read_at(const detail::RangeCursor& at) {
-    return detail::read_record<Reader>(at.record());
-  }
   static detail::KeyParts parts_of(const Key& key) {
     if constexpr (kIsOfIndex)
       return detail::parts_of_entry(key);
@@ -142,29 +117,7 @@ class RecordRange {
     return rest;
   }
 
-  // For a range over a PersistentMap of the program.
-  struct Own final : detail::OwnRange {
-    Own(const detail::RecordSource& its_source, Read its_read, Order its_order)
-        : OwnRange(its_source), read(std::move(its_read)), keys(std::move(its_order)) {}
-    int order(const std::byte* slot) const override {
-      return keys ? keys(detail::KeptObject<Key>::in_slot(slot)) : 0;
-    }
-    static Reader read_at(const detail::RangeCursor& at) {
-      return static_cast<const Own*>(at.own())->read(typename Entries::Iterator(at.place()));
-    }
-    Read read;
-    Order keys;
-  };
-  static detail::RecordSource source_of_own(const Entries& entries, detail::KeySource source,
-                                            const std::uint64_t* changes) {
-    return {.root = &root_of_map(entries),
-            .own = detail::kOwnKeys<Key, parts_of>,
-            .changes = changes,
-            .watched = source};
-  }
-
   detail::RangeState state_;
-  ReadAt read_;
 };
 
 // Makes a list of Cap'n Proto with a copy of each element of the range, and returns that list. The

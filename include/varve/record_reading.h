@@ -48,11 +48,6 @@ class Records {
     using iterator_concept = std::forward_iterator_tag;  // NOLINT(*-identifier-naming)
 
     Iterator() = default;  // at the end
-    // `changes`: counts the changes of `map`; null: the map never changes.
-    explicit Iterator(typename MapView<Key, Bytes>::Iterator at,
-                      const MapView<Key, Bytes>* map = nullptr,
-                      const std::uint64_t* changes = nullptr)
-        : at_(source_of_own(map, changes), cursor_of_map(at)) {}
     Reader operator*() const { return detail::read_record<Reader>(at_.checked_record()); }
     Iterator& operator++() { return at_.step(), *this; }
     Iterator operator++(int) {
@@ -124,21 +119,10 @@ class Records {
   Range from(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
     return from_parts(key.parts);
   }
-  bool contains(const detail::ConvertsToAll auto& key) const { return contains<void>(key); }
-  auto find(const detail::ConvertsToAll auto& key) const { return find<void>(key); }
-  Range from(const detail::ConvertsToAll auto& key) const { return from<void>(key); }
 
  protected:
-  explicit Records(const MapView<Key, Bytes>& map, const std::uint64_t* changes = nullptr)
-      : record_source_(source_of_own(&map, changes)) {}
   explicit Records(const detail::RecordSource& source) : record_source_(source) {}
   Records(const Records&) = delete;
-
-  static Key key(Reader record) { return detail::owned(std::invoke(key_of, record)); }
-  // Precondition: a record that is in a map was checked, or made here.
-  static Reader read(Bytes record) {
-    return detail::read_record<Reader>(reinterpret_cast<const capnp::word*>(record.data()));
-  }
 
  private:
   template <typename, auto>
@@ -148,13 +132,6 @@ class Records {
 
   static detail::KeyOfRecord key_function() {
     return detail::key_of_record<Reader, key_of, detail::give_key<KeyGiven>>;
-  }
-  static detail::RecordSource source_of_own(const MapView<Key, Bytes>* map,
-                                            const std::uint64_t* changes) {
-    return {.root = map == nullptr ? nullptr : &root_of_map(*map),
-            .own = detail::kOwnKeys<Key, detail::parts_of_key<Key>>,
-            .changes = changes,
-            .key_of = key_function()};
   }
   std::optional<Reader> find_by_parts(const detail::KeyParts& key) const {
     const capnp::word* const record = record_source_.find(key);

@@ -22,25 +22,26 @@
 
 #include <capnp/schema.h>
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <initializer_list>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "varve/capnp.h"
 #include "varve/error.h"
 #include "varve/image.h"
+#include "varve/record_finder.h"
 #include "varve/record_map.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
 namespace varve {
+
+namespace detail {
+class MapSet;
+}  // namespace detail
 
 // What all states of records have in common, whatever their transactions are.
 class RecordMaps : public StateMachine {
@@ -67,29 +68,14 @@ class RecordMaps : public StateMachine {
   // Frees a little of what no frozen state sees any more.
   void reclaim();
   // Checks the bytes, and gives the aligned message to `then`.
-  using ValidateRecordMaps = Result<void> (*)(const RecordMaps&, const capnp::word*);
-  Result<void> validate_in_record_maps(const detail::MessageCheck& check, Bytes transaction,
-                                       ValidateRecordMaps then) const;
+  using Validate = Result<void> (*)(const RecordMaps&, const capnp::word*);
+  Result<void> check_and_validate(const detail::MessageCheck& check, Bytes transaction,
+                                  Validate then) const;
 
  private:
-  friend class RecordOverrides;
-  friend class RecordSection;
-  friend class ResidueRule;
+  friend class detail::MapSet;
 
-  const capnp::StructSchema transaction_;
-  std::vector<RecordSection*> maps_;  // members of the derived class
-  // See library/records/record_overrides.h.
-  enum class RecordMapsPhase : std::uint8_t { kCurrent, kStale, kStaleAndUsed, kLoading, kLoaded };
-  std::atomic<RecordMapsPhase> record_maps_phase_ = RecordMapsPhase::kCurrent;
-  std::recursive_mutex record_maps_mutex_;  // for the next two
-  bool record_maps_finish_now_ = false;
-  Result<void> record_maps_loaded_;
-  std::vector<std::string> record_maps_with_new_sums_;
-  bool record_maps_were_reset_ = false;
-  // The first one of each kind that Varve has not taken yet.
-  std::vector<std::pair<detail::MapSlip, const RecordSection*>> record_maps_slips_;
-  // Any thread sets it, also through a view that outlives the state.
-  const std::shared_ptr<std::atomic<const RecordSection*>> record_maps_wrong_page_;
+  const std::unique_ptr<detail::MapSet> map_set_;
 };
 
 // The part of a RecordState that answers queries.
@@ -129,9 +115,10 @@ class RecordQueries : public RecordMaps {
 // Answer: the struct that query() puts into Reply::data. `varve query` prints it by its fields.
 //
 // Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
-// image: make other members anew from them in finish_load() and reset(). Each override may call its
-// base class at any point, or not at all. Varve may call reset() twice in a row. Put the records of
-// a new state in reset(), because a start drops those of the constructor.
+// image: make other members anew from them in finish_load() and reset(). Varve loads or clears the
+// maps before it calls your override, which need not call its base class. So other threads must
+// read a view, and not the live maps. Put the records of a new state in reset(), because a start
+// drops those of the constructor.
 //
 // While an engine has the state, only apply(), upgrade(), the function of a timer, reset() and a
 // load may change it, also by threads of their own. A change at any other time throws
@@ -157,15 +144,11 @@ class RecordState
   // Refuses what is no Transaction, and then asks the function above. Varve refuses such bytes also
   // when your class overrides this one.
   Result<void> validate(Bytes transaction) const override {
-    return this->validate_in_record_maps(detail::check_of<Transaction>(), transaction,
-                                         [](const RecordMaps& self, const capnp::word* words) {
-                                           return static_cast<const RecordState&>(self).validate(
-                                               capnp::readMessageUnchecked<Transaction>(words));
-                                         });
-  }
-  // validate({}) means no bytes, and not an empty Reader.
-  Result<void> validate(std::initializer_list<std::byte> transaction) const {
-    return validate(Bytes(transaction.begin(), transaction.size()));
+    return this->check_and_validate(detail::check_of<Transaction>(), transaction,
+                                    [](const RecordMaps& self, const capnp::word* words) {
+                                      return static_cast<const RecordState&>(self).validate(
+                                          capnp::readMessageUnchecked<Transaction>(words));
+                                    });
   }
 
   Reply apply(TxId txid, Bytes transaction) final {

@@ -12,8 +12,8 @@
 #include "base/result.h"
 #include "fsimage/section_plan.h"
 #include "library/api/validation.h"
+#include "library/records/map_set.h"
 #include "library/records/query_scope.h"
-#include "library/records/record_overrides.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_failure.h"
 #include "library/state/apply_scope.h"
@@ -232,8 +232,8 @@ class MachineCheck {
 
   Result<void> expect_no_slip() {
     auto* const maps = dynamic_cast<RecordMaps*>(first_.get());
-    if (maps == nullptr || !RecordOverrides::has_slips(*maps)) return ok();
-    return fail(ErrorCode::kRefused, RecordOverrides::take_slips(*maps).front().text);
+    if (maps == nullptr || !detail::MapSet::of(*maps).has_slips()) return ok();
+    return fail(ErrorCode::kRefused, detail::MapSet::of(*maps).take_slips().front().text);
   }
 
   Result<void> load_first_into(StateMachine& machine, const std::string& problem) {

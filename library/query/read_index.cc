@@ -93,7 +93,8 @@ std::vector<void*> ReadIndex::readers_of_changes(const FrozenMaps& before,
                                                  const FrozenMaps& now) const {
   std::vector<void*> readers;
   std::unordered_set<void*> known;
-  const FrozenSection::ChangedKey changed = [&](const detail::KeySource& source, const void* key) {
+  const detail::FrozenTable::ChangedKey changed = [&](const detail::KeySource& source,
+                                                      const void* key) {
     if (const auto root = roots_.find({source.map, source.index}); root != roots_.end())
       each_read_of(key, root->second, [&](void* reader) {
         if (known.insert(reader).second) readers.push_back(reader);

@@ -33,7 +33,7 @@ class ReadIndex {
   std::vector<void*> readers_of_changes(const FrozenMaps& before, const FrozenMaps& now) const;
 
  private:
-  std::map<std::pair<const RecordSection*, std::size_t>, Node*> roots_;
+  std::map<std::pair<const detail::RecordTable*, std::size_t>, Node*> roots_;
   std::uint64_t added_ = 0;
 };
 

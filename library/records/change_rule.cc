@@ -34,11 +34,4 @@ void forbid_changes_on_this_thread() {
   changes_are_forbidden = true;
 }
 
-void RecordSection::begin_change() const {
-  check_change(owning_maps_, name_);
-  if (const StateMachine* outer = detail::MachineHooks::of(owning_maps_).outer)
-    check_change(*outer, name_);
-  begin_use();
-}
-
 }  // namespace varve

@@ -1,7 +1,8 @@
+#include "library/records/check_record.h"
+
 #include "base/digest.h"
 #include "base/result.h"
 #include "library/records/canonical_form.h"
-#include "varve/record_section.h"
 
 namespace varve {
 

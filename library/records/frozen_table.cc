@@ -11,7 +11,7 @@ namespace varve::detail {
 
 FrozenTable::FrozenTable(LiveTree& records, const RecordSource& live, NewReader new_reader,
                          const std::vector<std::unique_ptr<TableIndex>>& indexes,
-                         std::shared_ptr<std::atomic<const RecordSection*>> wrong_page)
+                         std::shared_ptr<std::atomic<const RecordTable*>> wrong_page)
     : wrong_page_(std::move(wrong_page)) {
   strays_.of_all_keys = {{live.watched.map}, is_less_key};
   trees_.reserve(1 + indexes.size());
@@ -37,9 +37,9 @@ std::vector<RecordProducer> FrozenTable::parts() const {
   return parts_of_tree(trees_.front().frozen);
 }
 
-void FrozenTable::each_key_changed_since(const FrozenSection& older,
+void FrozenTable::each_key_changed_since(const FrozenTable& older,
                                          const ChangedKey& changed) const {
-  const std::vector<Tree>& before = static_cast<const FrozenTable&>(older).trees_;
+  const std::vector<Tree>& before = older.trees_;
   for (std::size_t i = 0; i < before.size(); ++i) {
     const RecordSource& now = trees_[i].source;
     each_changed_key(*now.layout, before[i].frozen.root, *now.root,

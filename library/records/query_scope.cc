@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "library/records/key_search.h"
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "varve/query.h"
 
 namespace varve {
@@ -34,11 +34,11 @@ QueryScope::QueryScope(const StateMachine& machine, const StateView& view, detai
   reads_ = reads;
   const auto* const maps = reads == nullptr ? nullptr : dynamic_cast<const FrozenMaps*>(&view);
   if (maps == nullptr) return;
-  for (const auto& section : maps->sections)
-    if (detail::StrayReads* const strays = section->stray_reads()) {
-      strays_.emplace_back(strays, strays->count);
-      ++strays->queries;
-    }
+  for (const auto& section : maps->sections) {
+    detail::StrayReads& strays = section->stray_reads();
+    strays_.emplace_back(&strays, strays.count);
+    ++strays.queries;
+  }
 }
 
 QueryScope::~QueryScope() {
@@ -49,9 +49,9 @@ QueryScope::~QueryScope() {
   }
 }
 
-bool QueryScope::has_map(const RecordSection* map) const {
+bool QueryScope::has_map(const detail::RecordTable* map) const {
   const auto* const state = dynamic_cast<const RecordMaps*>(machine_);
-  return state != nullptr && RecordOverrides::has_map(*state, map);
+  return state != nullptr && std::ranges::count(detail::MapSet::of(*state).maps(), map) > 0;
 }
 
 QueryScope* QueryScope::of(const StateMachine& machine) {
@@ -103,7 +103,6 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
 detail::KeyRead* detail::begin_read(const KeySource& source) {
   KeyRead* const read =
       innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, is_less_key});
-  if (source.is_live) source.map->begin_use();
   if (innermost_query == nullptr && source.strays != nullptr && source.strays->queries > 0)
     ++source.strays->count;
   return read;

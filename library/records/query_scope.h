@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "library/records/frozen_table.h"
 #include "library/records/key_reads.h"
 #include "varve/record_state.h"
 
@@ -21,11 +22,6 @@ struct QueryReads {
   KeyReads keys;
   std::atomic<bool> caller = false;
   std::atomic<bool> time = false;  // of the last transaction
-};
-
-// The view of a RecordState.
-struct FrozenMaps final : StateView {
-  std::vector<std::unique_ptr<const FrozenSection>> sections;  // as RecordMaps has them
 };
 
 inline detail::StateFacts facts_of_live(const StateMachine& machine) {
@@ -55,7 +51,7 @@ class QueryScope {
 
  private:
   static const detail::StateFacts* facts_of(const StateMachine& machine, bool reads_time);
-  bool has_map(const RecordSection* map) const;
+  bool has_map(const detail::RecordTable* map) const;
 
   const StateMachine* const machine_;
   std::optional<detail::StateFacts> facts_;

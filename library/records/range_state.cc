@@ -6,25 +6,13 @@
 
 #include "library/records/key_reads.h"
 #include "library/records/key_search.h"
+#include "library/records/record_table.h"
 #include "library/records/source_search.h"
-#include "varve/record_section.h"
 
 namespace varve::detail {
 
-OwnRange::~OwnRange() = default;
-
-int OwnRange::order(const std::byte* /*slot*/) const {
-  return 0;
-}
-
 RangeState::RangeState() = default;
-RangeState::RangeState(const RecordSource& source) : source_(&source) {
-  if (source.layout != nullptr) return;
-  own_ = std::make_shared<OwnRange>(source);
-  source_ = &own_->source;
-}
-RangeState::RangeState(std::shared_ptr<const OwnRange> own)
-    : source_(&own->source), own_(std::move(own)) {}
+RangeState::RangeState(const RecordSource& source) : source_(&source) {}
 RangeState::RangeState(const RangeState& other) = default;
 RangeState& RangeState::operator=(const RangeState& other) = default;
 RangeState::~RangeState() = default;
@@ -71,7 +59,7 @@ bool RangeState::has_more() const {
   if (use_ == nullptr) return has;
   if (*use_ == Use::kNone) *use_ = Use::kAskedFirst;
   if (*use_ == Use::kLoopWithMore && !has)
-    source_->watched.map->suspect_slip_of_map(MapSlip::kHasMoreAfterLoop);
+    source_->watched.map->suspect(MapSlip::kHasMoreAfterLoop);
   return has;
 }
 
@@ -83,13 +71,6 @@ RangeState::Found RangeState::find(std::size_t limit) const {
     rank = std::max(rank, low);
     end = std::min(end, high);
   };
-  if (own_ != nullptr) {
-    const auto keys_below = [this](int order) {
-      return keys_that_pass(*source_->root, source_->own.key_bytes,
-                            [&](const std::byte* slot) { return own_->order(slot) < order; });
-    };
-    narrow(keys_below(0), keys_below(1));
-  }
   if (prefix_.is_set() && !matches_nothing_)
     narrow(keys_before(*source_, prefix_.parts(), false),
            keys_before(*source_, prefix_.parts(), true));
@@ -137,14 +118,6 @@ RangeCursor::RangeCursor(const RangeState& range) : rest_(range) {
   start(found);
 }
 
-RangeCursor::RangeCursor(const RangeState& range, std::size_t rank) : rest_(range) {
-  const RangeState::Found all = range.find(range.limit_);
-  const std::size_t passed = range.goes_backwards_ ? all.rank - rank : rank - all.rank;
-  start({rank, rank < values_below(*range.source_->root) && all.count - passed <= PTRDIFF_MAX
-                   ? all.count - passed
-                   : 0});
-}
-
 void RangeCursor::start(const RangeState::Found& found) {
   left_ = std::min(found.count, rest_.limit_);
   at_ = TreeCursor::at_rank(*rest_.source_->root, found.rank);
@@ -174,24 +147,15 @@ void RangeCursor::step() {
 void RangeCursor::arrive() {
   if (at_end()) return;
   const RecordSource& source = *rest_.source_;
-  // Without these two, the program reads the values of its own map.
-  if (source.key_of != nullptr || source.records != nullptr) record_ = record_in(source, at_);
+  record_ = record_in(source, at_);
   if (source.changes == nullptr) return;
   changes_seen_ = *source.changes;
   (rest_.goes_backwards_ ? rest_.before_ : rest_.after_).assign(key_in(source, at_));
 }
 
-const TreeCursor& RangeCursor::place() const {
-  if (at_end()) throw std::logic_error("the iterator is at the end of its range");
-  return at_;
-}
-
 const capnp::word* RangeCursor::record() const {
-  return place(), record_;
-}
-
-const OwnRange* RangeCursor::own() const {
-  return rest_.own_.get();
+  if (at_end()) throw std::logic_error("the iterator is at the end of its range");
+  return record_;
 }
 
 bool RangeCursor::operator==(const RangeCursor& other) const {

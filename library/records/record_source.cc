@@ -20,28 +20,11 @@ const capnp::word* lend_record(const RecordSource& source, Bytes record) {
 // Null: the map has no such key.
 const Cell<Bytes>* read_cell(const RecordSource& source, KeySpan key) {
   if (KeyRead* read = begin_read(source.watched)) read->high = read->low = shared_key(key);
-  if (source.layout != nullptr) {
-    const TreePlace place = find_key(*source.root, *source.layout, key);
-    return place.is_found ? record_cell(place.leaf, place.index) : nullptr;
-  }
-  const TreeCursor at = TreeCursor::at_rank(*source.root, keys_before(source, key, false));
-  const bool is_found = at.leaf != nullptr && compare_keys(key_in(source, at), key) == 0;
-  return is_found ? record_cell(at.leaf, at.index) : nullptr;
+  const TreePlace place = find_key(*source.root, *source.layout, key);
+  return place.is_found ? record_cell(place.leaf, place.index) : nullptr;
 }
 
 }  // namespace
-
-std::size_t keys_before(const RecordSource& source, KeySpan wanted, bool or_equal) {
-  if (source.layout != nullptr) return keys_before(*source.root, *source.layout, wanted, or_equal);
-  return keys_that_pass(*source.root, source.own.key_bytes, [&](const std::byte* slot) {
-    return compare_keys(source.own.parts_in(slot), wanted) < static_cast<int>(or_equal);
-  });
-}
-
-KeyParts key_in(const RecordSource& source, const TreeCursor& at) {
-  if (source.layout != nullptr) return key_in(*source.layout, at.leaf, at.index);
-  return source.own.parts_in(at.leaf->slot(at.index, source.own.key_bytes));
-}
 
 const capnp::word* record_in(const RecordSource& source, const TreeCursor& at) {
   if (source.records == nullptr) return lend_record(source, record_at(at.leaf, at.index));
@@ -70,14 +53,8 @@ MapCursor::MapCursor(const RecordSource& source, const KeyParts* from) : source_
   KeyRead* const read = begin_read(source.watched);
   if (read != nullptr && from != nullptr) read->low = shared_key(*from);
   const Node* const root = *source.root;
-  if (from != nullptr && source.layout != nullptr)
-    at_ = TreeCursor::at(root, find_key(root, *source.layout, *from));
-  else
-    at_ = TreeCursor::at_rank(root, from == nullptr ? 0 : keys_before(source, *from, false));
-  arrive();
-}
-
-MapCursor::MapCursor(const RecordSource& source, const TreeCursor& at) : source_(source), at_(at) {
+  at_ = from == nullptr ? TreeCursor::at_rank(root, 0)
+                        : TreeCursor::at(root, find_key(root, *source.layout, *from));
   arrive();
 }
 

@@ -10,8 +10,11 @@
 #include <utility>
 
 #include "library/records/canonical_copy.h"
+#include "library/records/change_rule.h"
+#include "library/records/check_record.h"
 #include "library/records/key_copier.h"
 #include "library/records/key_search.h"
+#include "library/records/map_set.h"
 #include "library/records/message_shape.h"
 #include "library/records/record_cells.h"
 #include "library/records/record_draft.h"
@@ -28,7 +31,9 @@ std::size_t words_of_root(capnp::StructSchema type) {
 
 RecordTable::RecordTable(RecordMaps& state, std::string name, const MessageCheck& records,
                          const KeyFunction& key, bool is_value)
-    : RecordSection(state, std::move(name), records.type()),
+    : set_(MapSet::of(state)),
+      name_(std::move(name)),
+      place_(set_.add(*this)),
       check_(records),
       root_words_(words_of_root(records.type())),
       key_(key),
@@ -40,13 +45,22 @@ RecordTable::RecordTable(RecordMaps& state, std::string name, const MessageCheck
               .changes = &changes_,
               .watched = {this, 0, true},
               .key_of = key.key_of,
-              .wrong_page = wrong_page_of_state().get()},
+              .wrong_page = set_.wrong_page().get()},
       loader_(layout_) {}
 
 const RecordSource& RecordTable::add_index(const KeyFunction& key) {
   auto index = std::make_unique<TableIndex>(key, source_, key_.sample, indexes_.size() + 1);
   index->rebuild();
   return indexes_.emplace_back(std::move(index))->source();
+}
+
+void RecordTable::suspect(MapSlip slip) const {
+  set_.note_slip(slip, *this);
+}
+
+void RecordTable::begin_change() const {
+  check_change(set_.state(), name_);
+  if (const StateMachine* outer = MachineHooks::of(set_.state()).outer) check_change(*outer, name_);
 }
 
 TreePlace RecordTable::find(KeySpan key) const {
@@ -99,7 +113,7 @@ void RecordTable::put_draft(capnp::MessageBuilder& draft, const RecordChange* ch
   const TreePlace place = stays && !nested ? replaced->place : find(key.parts());
   if (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
                  (moves && was_put_since(*nested, find(replaced->key.parts())))))
-    suspect_slip_of_map(MapSlip::kNestedChange);
+    suspect(MapSlip::kNestedChange);
   store(place, key.parts(), record, read);
   if (moves) erase(replaced->key.parts());  // last, because store() may throw
 }

@@ -12,18 +12,27 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "library/records/table_index.h"
 #include "varve/detail/cell.h"
 #include "varve/detail/map_of_records.h"
 #include "varve/detail/map_tree.h"
+#include "varve/detail/map_usage.h"
 #include "varve/detail/run_loader.h"
-#include "varve/record_section.h"
+#include "varve/image.h"
+#include "varve/record_finder.h"
 
 namespace varve::detail {
 
-class RecordTable final : private RecordSection {
+class FrozenTable;
+class MapSet;
+
+// A misuse of a map that Varve reports as a suspicion: see Options::stop_on_suspicion.
+enum class MapSlip : std::uint8_t { kHasMoreAfterLoop, kNestedChange, kDroppedRecord };
+
+class RecordTable final {
  public:
   // Hears each change.
   class Follower {
@@ -43,11 +52,30 @@ class RecordTable final : private RecordSection {
   void put(capnp::AnyStruct::Reader record, const RecordChange* change);
   bool change(KeySpan key, const RecordChange& change);
   bool erase(KeySpan key);
-  void clear() override;
+  void clear();
   const RecordSource& source() const { return source_; }
   const RecordSource& add_index(const KeyFunction& key);
   const FrozenReader& in(const StateView& view, std::size_t index) const;
 
+  // What the state asks of each of its maps.
+  const std::string& name() const { return name_; }
+  capnp::StructSchema type() const { return check_.type(); }
+  std::unique_ptr<const FrozenTable> freeze();
+  void load(ImageSource& source, const ImageSource::Section& section);
+  Result<void> finish_load();
+  // Puts each record again that has residue in a union.
+  void clear_residue();
+  void reclaim(std::size_t objects_max);
+  // The sum of record_checksum() over the records.
+  std::uint64_t checksum() const { return checksum_; }
+  // nullopt: the text is no key of this map. A text without data names a RecordValue.
+  std::optional<RecordLookup> lookup(std::string_view text) const;
+  // For SectionInfo::check.
+  ChunkConsumer read_back_check() const;
+  bool has_float_keys() const;
+  MapUsage usage() const;
+
+  void suspect(MapSlip slip) const;
   void set_follower(Follower& follower) { follower_ = &follower; }
   // Checks a record of an image, and gives its key to the sink.
   static Result<void> key_of_stored(KeyOfRecord key_of, Bytes record, KeySink& sink);
@@ -59,6 +87,9 @@ class RecordTable final : private RecordSection {
     TreePlace place;
   };
 
+  // Throws std::logic_error if an engine has the state, and neither the log nor a load drives this
+  // change.
+  void begin_change() const;
   TreePlace find(KeySpan key) const;
   void put_draft(capnp::MessageBuilder& draft, const RecordChange* change,
                  const Replaced* replaced);
@@ -78,18 +109,9 @@ class RecordTable final : private RecordSection {
   void keep_tree();
   RunLoader::KeyOf key_of_stored() const;
 
-  std::unique_ptr<const FrozenSection> freeze() override;
-  void load(ImageSource& source, const ImageSource::Section& section) override;
-  Result<void> order_loaded_records() override { return loader_.put_in_order(); }
-  Result<void> finish_load() override;
-  void clear_residue() override;
-  void reclaim(std::size_t objects_max) override;
-  std::uint64_t checksum() const override { return begin_use(), checksum_; }
-  std::optional<RecordLookup> lookup(std::string_view text) const override;
-  ChunkConsumer read_back_check() const override;
-  bool has_float_keys() const override;
-  MapUsage usage_of_section() const override;
-
+  MapSet& set_;
+  const std::string name_;
+  const std::size_t place_;  // in MapSet::maps()
   const MessageCheck& check_;
   const std::size_t root_words_;
   const KeyFunction key_;  // the addresses in its sample are not valid

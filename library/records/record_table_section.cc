@@ -6,23 +6,24 @@
 #include <span>
 
 #include "base/result.h"
+#include "library/records/check_record.h"
 #include "library/records/frozen_table.h"
 #include "library/records/key_as_text.h"
 #include "library/records/key_copier.h"
+#include "library/records/map_set.h"
 #include "library/records/record_cells.h"
 #include "library/records/record_table.h"
 
 namespace varve::detail {
 
-std::unique_ptr<const FrozenSection> RecordTable::freeze() {
-  begin_use();
+std::unique_ptr<const FrozenTable> RecordTable::freeze() {
   cleared_bytes_ = 0;
   return std::make_unique<FrozenTable>(tree_, source_, key_.new_reader, indexes_,
-                                       wrong_page_of_state());
+                                       set_.wrong_page());
 }
 
 const FrozenReader& RecordTable::in(const StateView& view, std::size_t index) const {
-  return dynamic_cast<const FrozenTable&>(frozen_in(view)).reader(index);
+  return dynamic_cast<const FrozenMaps&>(view).sections.at(place_)->reader(index);
 }
 
 Result<void> RecordTable::key_of_stored(KeyOfRecord key_of, Bytes record, KeySink& sink) {
@@ -116,7 +117,7 @@ bool RecordTable::has_float_keys() const {
   });
 }
 
-MapUsage RecordTable::usage_of_section() const {
+MapUsage RecordTable::usage() const {
   MapUsage usage = tree_.usage();
   usage += {.records = values_below(tree_.root()),
             .record_bytes = record_bytes_,

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/confidential.h"
 #include "base/result.h"
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "library/records/residue_scope.h"
 #include "library/state/apply_scope.h"
 #include "library/state/image_proof.h"
@@ -66,16 +66,16 @@ Result<void> LiveState::check_map_names(const Journal& journal) {
 
 void LiveState::report_wrong_page() const {
   if (maps_ == nullptr) return;
-  if (std::string text = RecordOverrides::take_wrong_page(*maps_); !text.empty()) [[unlikely]]
+  if (std::string text = detail::MapSet::of(*maps_).take_wrong_page(); !text.empty()) [[unlikely]]
     program_.suspicions()->report(Suspicion::kWrongPage, std::move(text));
 }
 
 // Stored logs must replay as they did, so a slip keeps its result (R123).
 std::optional<ApplyFailure> LiveState::report_slips(TxId txid) {
   report_wrong_page();
-  if (maps_ == nullptr || !RecordOverrides::has_slips(*maps_)) [[likely]]
+  if (maps_ == nullptr || !detail::MapSet::of(*maps_).has_slips()) [[likely]]
     return std::nullopt;
-  const std::vector<RecordOverrides::Slip> slips = RecordOverrides::take_slips(*maps_);
+  const std::vector<detail::MapSet::Slip> slips = detail::MapSet::of(*maps_).take_slips();
   if (options_.stops_on_suspicion)
     return ApplyFailure{txid, slips.front().text, ApplyFailure::Cause::kSuspected};
   for (const auto& [kind, text] : slips)
@@ -91,14 +91,14 @@ Result<void> LiveState::report_slips_of_start() {
 }
 
 std::optional<detail::MapUsage> LiveState::map_usage() const {
-  return maps_ == nullptr ? std::nullopt : std::optional(RecordOverrides::usage(*maps_));
+  return maps_ == nullptr ? std::nullopt : std::optional(detail::MapSet::of(*maps_).usage());
 }
 
 Status::Memory LiveState::memory() const {
   Status::Memory memory{.allocator_bytes = detail::mapped_bytes_of_maps()};
   if (maps_ == nullptr || !is_good()) return memory;
-  for (const RecordSection* map : RecordOverrides::maps_of(*maps_)) {
-    const detail::MapUsage usage = map->usage_of_section();
+  for (const detail::RecordTable* map : detail::MapSet::of(*maps_).maps()) {
+    const detail::MapUsage usage = map->usage();
     memory.maps.push_back({map->name(), usage.records, usage.record_bytes});
     memory.old_bytes += usage.old_bytes;
   }
@@ -272,7 +272,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   changed_at_ = txid;
   try {
     program_.take(*version);
-    if (maps_ != nullptr) RecordOverrides::reclaim(*maps_);
+    if (maps_ != nullptr) detail::MapSet::of(*maps_).reclaim();
   } catch (...) {
     failure_ = failure_of_apply(txid);
   }

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/table_of_contents.h"
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 
 namespace varve {
 namespace {
@@ -16,7 +16,8 @@ namespace {
 std::vector<std::string> names_of_maps(const StateMachine& machine) {
   std::vector<std::string> names;
   if (const auto* maps = dynamic_cast<const RecordMaps*>(&machine))
-    for (const RecordSection* map : RecordOverrides::maps_of(*maps)) names.push_back(map->name());
+    for (const detail::RecordTable* map : detail::MapSet::of(*maps).maps())
+      names.push_back(map->name());
   return names;
 }
 

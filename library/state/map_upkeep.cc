@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 
 namespace varve {
 namespace {
@@ -31,7 +31,7 @@ void return_free_pages() {
 }  // namespace
 
 void MapUpkeep::on_change() {
-  const detail::MapUsage usage = RecordOverrides::usage(maps_);
+  const detail::MapUsage usage = detail::MapSet::of(maps_).usage();
   most_bytes_ = std::max(most_bytes_, bytes_of_state(usage));
   if (is_running_ || (usage.old_bytes == 0 && !has_shrunk(usage))) return;
   is_running_ = true;
@@ -43,12 +43,12 @@ Task<void> MapUpkeep::run() {
   do {
     co_await seams_.clock.after(usage.can_reclaim ? kReclaimPause : kEndedViewsLookInterval);
     if (!is_good_()) break;
-    RecordOverrides::reclaim(maps_, kReclaimedInSlice);
-    usage = RecordOverrides::usage(maps_);
+    detail::MapSet::of(maps_).reclaim(kReclaimedInSlice);
+    usage = detail::MapSet::of(maps_).usage();
     if (usage.old_bytes > 0 || !has_shrunk(usage)) continue;
     most_bytes_ = bytes_of_state(usage);
     co_await seams_.workers.run(return_free_pages);
-    if (is_good_()) usage = RecordOverrides::usage(maps_);
+    if (is_good_()) usage = detail::MapSet::of(maps_).usage();
   } while (usage.old_bytes > 0 || has_shrunk(usage));
   is_running_ = false;
 }

@@ -13,8 +13,8 @@
 #include "base/result.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_plan.h"
+#include "library/records/map_set.h"
 #include "library/records/query_scope.h"
-#include "library/records/record_overrides.h"
 #include "varve/record_state.h"
 
 namespace varve {
@@ -33,13 +33,14 @@ void reset_state_of(StateMachine& machine) {
   // A timer that reset() sets must not name the last transaction of the old state.
   detail::MachineHooks::of(machine).txid = TxId();
   detail::MachineHooks::of(machine).wall_us = 0;
-  if (auto* records = dynamic_cast<RecordMaps*>(&machine)) return RecordOverrides::reset(*records);
+  if (auto* records = dynamic_cast<RecordMaps*>(&machine))
+    return detail::MapSet::of(*records).reset();
   machine.reset();
 }
 
 Result<void> finish_load_of(StateMachine& machine) {
   if (auto* records = dynamic_cast<RecordMaps*>(&machine))
-    return RecordOverrides::finish_load(*records);
+    return detail::MapSet::of(*records).finish_load();
   return machine.finish_load();
 }
 
@@ -56,7 +57,7 @@ void ProgramState::add_checksums(std::vector<PartChecksum>& parts) const {
 // NOLINTEND(bugprone-parent-virtual-call)
 
 std::uint64_t ProgramState::form_of_checksum(std::string_view part) const {
-  const bool is_new = records_ != nullptr && RecordOverrides::has_new_checksum(*records_, part);
+  const bool is_new = records_ != nullptr && detail::MapSet::of(*records_).has_new_checksum(part);
   return residue_.form_of(part) + (is_new ? 2 : 0);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fsimage/own_sections.h"
+#include "library/records/map_set.h"
 #include "library/records/message_shape.h"
 #include "varve/record_state.h"
 
@@ -18,7 +19,7 @@ void ResidueRule::reset(StateMachine& machine, const SchemaInfo& own) {
   // A program that keeps unknown fields never clears residue, because it cannot tell the two apart.
   keeps_unknown_fields_ = machine.keeps_unknown_fields();
   if (records_ == nullptr || keeps_unknown_fields_) return;
-  for (const RecordSection* map : records_->maps_) {
+  for (const detail::RecordTable* map : detail::MapSet::of(*records_).maps()) {
     const std::uint64_t type = map->type().getProto().getId();
     const auto shape = MessageShape::of(own.compiled, type);
     if (shape != nullptr && shape->can_have_residue())
@@ -52,7 +53,7 @@ void ResidueRule::take(const CheckpointMark& mark) {
 void ResidueRule::settle() {
   if (!std::exchange(is_due_, false) || std::exchange(clears_, true)) return;
   const ResidueScope residue(Residue::kCleared);
-  for (RecordSection* map : records_->maps_)
+  for (detail::RecordTable* map : detail::MapSet::of(*records_).maps())
     if (form_of(map->name()) != 0) map->clear_residue();
 }
 

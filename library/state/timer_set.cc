@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "library/records/change_rule.h"
 #include "library/records/key_copier.h"
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "library/state/apply_scope.h"
 #include "varve/calls.h"
 
@@ -110,7 +110,7 @@ void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
   if (!timer || timer->getSetBy() != due.set_by.value) return;  // R109
   remove(due.key);
   if (!is_skipped && on_expiry_) on_expiry_(due.key);
-  RecordOverrides::reclaim(maps_);
+  detail::MapSet::of(maps_).reclaim();
 }
 
 Result<void> TimerSet::renew(const std::string& key) {

@@ -62,7 +62,7 @@ void expect_as_model(const Ranks& model, const auto& items, const auto& by_rank,
 
 std::set<std::string> keys_changed(const StateView& before, const StateView& now) {
   std::set<std::string> keys;
-  const auto items_in = [](const StateView& view) -> const FrozenSection& {
+  const auto items_in = [](const StateView& view) -> const detail::FrozenTable& {
     return *dynamic_cast<const FrozenMaps&>(view).sections.at(0);
   };
   items_in(now).each_key_changed_since(

@@ -16,13 +16,13 @@
 #include "fsimage/image_verifier.h"
 #include "fsimage/own_sections.h"
 #include "fsimage/section_loader.h"
+#include "library/records/check_record.h"
 #include "library/rm/image_loader.h"
 #include "library/rm/image_sections.h"
 #include "library/state/client_table.h"
 #include "library/state/program_state.h"
 #include "library/state/timer_set.h"
 #include "rm/rm.capnp.h"
-#include "varve/record_section.h"
 
 namespace varve {
 namespace {

@@ -57,13 +57,6 @@ void key_of_record(const capnp::AnyStruct::Reader& any, KeySink& sink) {
     kGive(key_of(record), sink);
 }
 
-template <typename Key, auto kPartsOf>
-KeyParts parts_in_own_slot(const std::byte* slot) {
-  return kPartsOf(KeptObject<Key>::in_slot(slot));
-}
-template <typename Key, auto kPartsOf>
-inline constexpr OwnKeys kOwnKeys{KeptObject<Key>::kSlotBytes, parts_in_own_slot<Key, kPartsOf>};
-
 // `Readers` has a protected constructor that takes a RecordSource.
 template <typename Readers>
 struct FrozenAs final : FrozenReader, Readers {

@@ -40,8 +40,6 @@ class MapIterator {
   MapIterator& operator++() { return at_.step_and_fetch(), *this; }
   bool operator==(std::default_sentinel_t) const { return at_end(); }
 
-  friend const TreeCursor& cursor_of_map(const MapIterator& at) { return at.at_; }
-
  private:
   TreeCursor at_;
 };

@@ -13,22 +13,10 @@ namespace varve::detail {
 
 struct KeyRead;
 
-// What a range keeps of a map of the program, because the range may outlive its readers.
-class OwnRange {
- public:
-  explicit OwnRange(const RecordSource& its_source) : source(its_source) {}
-  virtual ~OwnRange();
-  // Negative for the keys before the range, and positive for the keys after it.
-  virtual int order(const std::byte* slot) const;
-
-  const RecordSource source;
-};
-
 class RangeState {
  public:
   RangeState();
   explicit RangeState(const RecordSource& source);  // all keys
-  explicit RangeState(std::shared_ptr<const OwnRange> own);
   RangeState(const RangeState& other);
   RangeState& operator=(const RangeState& other);
   ~RangeState();
@@ -58,8 +46,7 @@ class RangeState {
   void note_read(KeyRead& read, std::size_t lowest, std::size_t count) const;
   void check_paging() const;
 
-  const RecordSource* source_ = nullptr;  // that of a map, a view, or `own_`
-  std::shared_ptr<const OwnRange> own_;
+  const RecordSource* source_ = nullptr;  // of a map or a view, which outlives the range
   PrefixOfRange prefix_;
   BoundOfRange after_;
   BoundOfRange before_;
@@ -75,14 +62,10 @@ class RangeCursor {
  public:
   RangeCursor();  // at the end
   explicit RangeCursor(const RangeState& range);
-  // The range has at most its limit from this rank on.
-  RangeCursor(const RangeState& range, std::size_t rank);
 
   bool at_end() const { return left_ == 0; }
-  // These two throw std::logic_error at the end. The second is for a range with an own().
+  // Throws std::logic_error at the end.
   const capnp::word* record() const;
-  const TreeCursor& place() const;
-  const OwnRange* own() const;
   void step();
   bool operator==(const RangeCursor& other) const;
 

@@ -10,17 +10,14 @@
 #include "varve/detail/key_parts.h"
 #include "varve/detail/map_node.h"
 
-namespace varve {
+namespace varve::detail {
 
-class RecordSection;
-
-namespace detail {
-
+class RecordTable;
 struct StrayReads;
 
 // A map, or one of its indexes, for the watches.
 struct KeySource {
-  const RecordSection* map = nullptr;
+  const RecordTable* map = nullptr;
   std::size_t index = 0;  // from 1; 0: the map itself
   bool is_live = false;
   StrayReads* strays = nullptr;  // of a frozen one
@@ -28,12 +25,6 @@ struct KeySource {
 
 // Calls the program's key function. The sink gets nothing if an index leaves the record out.
 using KeyOfRecord = void (*)(const capnp::AnyStruct::Reader& record, KeySink& sink);
-
-// A program may put the readers over a PersistentMap of its own, whose keys are objects.
-struct OwnKeys {
-  std::size_t key_bytes = 0;
-  KeyParts (*parts_in)(const std::byte* slot) = nullptr;
-};
 
 // Each function notes its read for the watch that runs, and refuses a query that reads a live map.
 struct RecordSource {
@@ -43,8 +34,7 @@ struct RecordSource {
   const capnp::word* find(const KeyParts& key) const;
 
   const Node* const* root = nullptr;
-  const TreeLayout* layout = nullptr;  // null: the keys are `own`
-  OwnKeys own{};
+  const TreeLayout* layout = nullptr;
   const std::uint64_t* changes = nullptr;  // counts those of the tree; null: it has none
   KeySource watched{};
   KeyOfRecord key_of = nullptr;  // of a map
@@ -52,7 +42,7 @@ struct RecordSource {
   const RecordSource* records = nullptr;
   unsigned index_parts = 0;
   // Gets the map whose range has paged wrongly. Null: nobody reports that.
-  std::atomic<const RecordSection*>* wrong_page = nullptr;
+  std::atomic<const RecordTable*>* wrong_page = nullptr;
 };
 
 // Goes through the records of a map. After a change of the map it goes on with the next higher key.
@@ -61,7 +51,6 @@ class MapCursor {
   MapCursor() = default;  // at the end
   // At the first key that is not smaller. Null: at the lowest key.
   MapCursor(const RecordSource& source, const KeyParts* from);
-  MapCursor(const RecordSource& source, const TreeCursor& at);
 
   const capnp::word* record() const { return record_; }  // null: at the end
   // Throws std::logic_error at the end.
@@ -90,5 +79,4 @@ struct KeyFunction {
   FrozenReader* (*new_reader)(const RecordSource& source);
 };
 
-}  // namespace detail
-}  // namespace varve
+}  // namespace varve::detail

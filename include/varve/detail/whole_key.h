@@ -32,18 +32,13 @@ struct WholeKey {
 template <typename Key>
 concept HasText = WholeKey<Key>::kHasText;
 
-// Such a value would convert itself to a WholeKey, so it has an overload of its own.
-template <typename T>
-concept ConvertsToAll = std::is_convertible_v<const T&, WholeKey<int>>;
-
 // An argument with a std::string for each text, or else the argument itself.
 template <typename Given>
 using AsOwned = std::conditional_t<std::is_same_v<OwnedKey<Given>, std::remove_cvref_t<Given>>,
                                    Given&&, OwnedKey<Given>>;
 
 template <typename Given, typename Key>
-concept NamesKey = ConvertsToAll<std::remove_cvref_t<Given>> || std::is_convertible_v<Given, Key> ||
-    std::is_convertible_v<AsOwned<Given>, Key>;
+concept NamesKey = std::is_convertible_v<Given, Key> || std::is_convertible_v<AsOwned<Given>, Key>;
 
 // A constructor takes a scalar by value. A reference could not bind a bit-field, and would make a
 // lambda capture a constant.

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "tests/library/records/warehouse.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
@@ -64,7 +64,8 @@ class MapSlips : public ::testing::Test, public RecordState<warehouse::Change> {
   }
   std::string slips() {
     std::string all;
-    for (const RecordOverrides::Slip& slip : RecordOverrides::take_slips(*this)) all += slip.text;
+    for (const detail::MapSet::Slip& slip : detail::MapSet::of(*this).take_slips())
+      all += slip.text;
     return all;
   }
   std::vector<std::uint64_t> sums() const {
@@ -229,10 +230,10 @@ TEST_F(MapSlips, R123_an_inner_change_that_stays_is_no_slip) {
 
 TEST_F(MapSlips, R123_a_record_that_the_first_reset_drops_is_reported) {
   fill(1);
-  RecordOverrides::reset(*this);
+  detail::MapSet::of(*this).reset();
   EXPECT_THAT(slips(), HasSubstr("\"items\" before it: put them in reset()"));
   fill(1);
-  RecordOverrides::reset(*this);
+  detail::MapSet::of(*this).reset();
   EXPECT_EQ(slips(), "");
 }
 

@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "tests/library/records/memory_image.h"
 #include "tests/library/records/warehouse.h"
 #include "varve/record_index.h"
@@ -28,7 +28,7 @@ class RecordMemory : public ::testing::Test, public RecordState<warehouse::Chang
   void run(std::function<void()> script) {
     script_ = std::move(script);
     apply(TxId{1}, make_message<warehouse::Change>([](auto) {}).bytes());
-    const detail::MapUsage now = RecordOverrides::usage(*this);
+    const detail::MapUsage now = detail::MapSet::of(*this).usage();
     rule_ = std::max<std::size_t>(rule_, (now.record_bytes + (50 * now.records)) * 11 / 10);
   }
   void put(std::uint64_t id, std::size_t bytes) {
@@ -170,7 +170,7 @@ TEST_F(RecordMemory, a_reader_of_a_kept_copy_outlives_its_erased_key) {
 
 TEST_F(RecordMemory, the_sizes_of_a_map_follow_each_change_and_a_load) {
   const auto sizes = [this] {
-    const detail::MapUsage usage = RecordOverrides::usage(*this);
+    const detail::MapUsage usage = detail::MapSet::of(*this).usage();
     return std::pair(usage.records, usage.record_bytes);
   };
   run([&] { put(1, 100), put(2, 100), put(2, 1000), put(3, 5), items_.erase(3); });

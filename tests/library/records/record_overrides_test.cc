@@ -1,4 +1,4 @@
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 
 #include <gtest/gtest.h>
 
@@ -18,14 +18,16 @@ void load_two_items(Warehouse& state) {
   MemorySource source(image);
   ASSERT_TRUE(state.load(source));
   ASSERT_TRUE(source.feed());
-  ASSERT_TRUE(RecordOverrides::finish_load(state));
+  ASSERT_TRUE(detail::MapSet::of(state).finish_load());
 }
 
-TEST(RecordOverrides, see_the_new_state_each_time_when_they_call_the_base_class_last) {
+TEST(RecordOverrides, run_once_and_see_the_new_state) {
   struct Counting final : Warehouse {
     std::size_t known = 0;
+    int resets = 0;
     void reset() override {
       known = items.size();
+      ++resets;
       Warehouse::reset();
     }
     Result<void> finish_load() override {
@@ -36,8 +38,9 @@ TEST(RecordOverrides, see_the_new_state_each_time_when_they_call_the_base_class_
   for (int round = 0; round < 3; ++round) {
     load_two_items(state);
     EXPECT_EQ(state.known, 2U);
-    RecordOverrides::reset(state);
+    detail::MapSet::of(state).reset();
     EXPECT_EQ(state.known, 0U);
+    EXPECT_EQ(state.resets, 2 * (round + 1)) << "one for the load, and one here";
   }
 }
 
@@ -56,8 +59,8 @@ TEST(RecordOverrides, a_record_of_reset_is_not_in_the_checksum_of_a_loaded_state
     return parts.at(0).value;
   };
   EXPECT_EQ(loaded_checksum(seeded), loaded_checksum(plain));
-  EXPECT_TRUE(RecordOverrides::has_new_checksum(seeded, "items"));
-  EXPECT_FALSE(RecordOverrides::has_new_checksum(plain, "items"));
+  EXPECT_TRUE(detail::MapSet::of(seeded).has_new_checksum("items"));
+  EXPECT_FALSE(detail::MapSet::of(plain).has_new_checksum("items"));
 }
 
 }  // namespace

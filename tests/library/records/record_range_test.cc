@@ -9,7 +9,7 @@
 #include <ranges>
 #include <vector>
 
-#include "library/records/record_overrides.h"
+#include "library/records/map_set.h"
 #include "tests/library/records/warehouse.h"
 #include "varve/record_index.h"
 
@@ -119,9 +119,9 @@ TEST_F(RecordRanges, R123_a_page_that_turns_after_its_key_is_reported) {
   EXPECT_EQ(ids_of(all.reversed().after(4).first(2)), Ids({3, 2}));
   EXPECT_EQ(ids_of(all.after(1).reversed().after(4).first(2)), Ids({3, 2}));
   EXPECT_EQ(ids_of(all.after(4).reversed()), Ids({6, 5}));
-  EXPECT_EQ(RecordOverrides::take_wrong_page(*this), "");
+  EXPECT_EQ(detail::MapSet::of(*this).take_wrong_page(), "");
   EXPECT_EQ(ids_of(all.after(2).reversed().first(2)), Ids({6, 5}));
-  EXPECT_THAT(RecordOverrides::take_wrong_page(*this),
+  EXPECT_THAT(detail::MapSet::of(*this).take_wrong_page(),
               ::testing::AllOf(::testing::HasSubstr("\"items\""),
                                ::testing::HasSubstr("reversed().after(key)")));
 }

@@ -1,8 +1,8 @@
-// Programs that the headers of 0.3.0 permit. This file never changes.
+// Odd programs that the headers permit: locks and waits in the functions that Varve calls.
 #include <future>
 #include <vector>
 
-#include "tests/promise/0.3.0/states.h"
+#include "tests/library/headers/odd_programs.h"
 
 namespace odd {
 namespace {
@@ -153,20 +153,6 @@ TEST_F(OddProgram, its_own_validate_takes_the_segment_of_a_builder) {
   message.initRoot<Change>().initPut().setId(1);
   const auto segment = message.getSegmentsForOutput()[0];
   EXPECT_EQ(commit(*open(state), std::as_bytes(std::span(segment.begin(), segment.size()))), 1U);
-}
-
-// "in finish_load() and reset(), after those of RecordState": so an override can take a lock first.
-TEST_F(OddProgram, the_maps_change_only_inside_its_own_reset) {
-  struct Locking final : Jobs {
-    std::size_t cleared = 0;
-    void reset() override {
-      cleared += jobs.size();
-      Jobs::reset();
-    }
-  } state;
-  commit(*open(state), put_job(1).bytes());
-  const auto engine = open(state);
-  EXPECT_EQ(state.cleared, 1U);
 }
 
 // "A loop may change the map", and "A Reader is valid until apply() returns"

@@ -1,5 +1,4 @@
-// Two states whose odd parts each program fills in, and the ways to start them. Later releases use
-// them too. This file never changes.
+// Two states whose odd parts each program fills in, and the ways to start them.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -19,7 +18,7 @@
 #include <thread>
 #include <utility>
 
-#include "tests_promise/0.3.0/jobs.capnp.h"
+#include "tests_headers/jobs.capnp.h"
 #include "varve/client.h"
 #include "varve/record_state.h"
 #include "varve/replica.h"

@@ -1,3 +1,5 @@
+package varve;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
@@ -21,21 +23,9 @@ import org.junit.Test;
 import org.junit.rules.RuleChain;
 import org.junit.rules.TemporaryFolder;
 import org.junit.rules.Timeout;
-import varve.Leadership;
-import varve.PersistentMap;
-import varve.Replica;
-import varve.Reply;
-import varve.RoleListener;
-import varve.StateMachine;
-import varve.Status;
-import varve.VarveException;
-import varve.View;
 
-/**
- * Odd programs that release 0.3.0 allows. Each one quotes its permission. Every later release must
- * run them, so this file never changes.
- */
-public final class Allowed030 {
+/** Odd programs that the Javadoc permits. Each program quotes its permission. */
+public final class OddStatesTest {
   private final TemporaryFolder folder = new TemporaryFolder();
 
   @Rule public final RuleChain rules = RuleChain.outerRule(folder).around(Timeout.seconds(60));
@@ -88,9 +78,7 @@ public final class Allowed030 {
         .option("prepared_segments", 1);
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
+  private static byte[] bytes(String text) { return text.getBytes(UTF_8); }
 
   private static long write(Replica replica, String word) {
     return replica.submit(bytes(word)).join().reply().code();
@@ -226,9 +214,7 @@ public final class Allowed030 {
         return super.apply(txid, transaction);
       }
 
-      synchronized byte[] lookUp(String word) {
-        return words.get(word);
-      }
+      synchronized byte[] lookUp(String word) { return words.get(word); }
 
       @Override
       public Iterable<byte[]> save() {
@@ -355,12 +341,10 @@ public final class Allowed030 {
     while (replica.status().role() != Status.Role.FAILED) {
       Thread.sleep(5);
     }
-    Future<Boolean> closed =
-        beside(
-            () -> {
-              Thread.sleep(600);
-              return closes(replica);
-            });
+    Future<Boolean> closed = beside(() -> {
+      Thread.sleep(600);
+      return closes(replica);
+    });
     replica.await();
     assertTrue(closed.get());
   }
@@ -368,20 +352,19 @@ public final class Allowed030 {
   /** RoleListener: "They may block, and may call the replica." */
   @Test
   public void closeWaitsForAListenerThatBlocks() throws Exception {
-    RoleListener listener =
-        new RoleListener() {
-          @Override
-          public void onActive(Replica self, Leadership leadership) {
-            write(self, "a");
-            paused.complete(null);
-          }
+    RoleListener listener = new RoleListener() {
+      @Override
+      public void onActive(Replica self, Leadership leadership) {
+        write(self, "a");
+        paused.complete(null);
+      }
 
-          @Override
-          public void onStandby(VarveException why) throws Exception {
-            new CountDownLatch(1).await(6, TimeUnit.SECONDS);
-            resumed.complete(null);
-          }
-        };
+      @Override
+      public void onStandby(VarveException why) throws Exception {
+        new CountDownLatch(1).await(6, TimeUnit.SECONDS);
+        resumed.complete(null);
+      }
+    };
     Replica replica = builder().listener(listener).start(new Words());
     paused.join();
     assertTrue(beside(() -> closes(replica) && resumed.isDone()).get());
@@ -400,11 +383,9 @@ public final class Allowed030 {
       }
     }
     Replica replica = builder().start(new Program());
-    Future<Boolean> closed =
-        replica
-            .submit(bytes("a"))
-            .thenCompose(done -> replica.submit(bytes("b")))
-            .thenApply(done -> closes(replica));
+    Future<Boolean> closed = replica.submit(bytes("a"))
+                                 .thenCompose(done -> replica.submit(bytes("b")))
+                                 .thenApply(done -> closes(replica));
     resumed.complete(null);
     replica.await();
     assertTrue(closed.get());

@@ -1,3 +1,5 @@
+package varve;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertFalse;
@@ -21,26 +23,9 @@ import org.junit.Test;
 import org.junit.rules.RuleChain;
 import org.junit.rules.TemporaryFolder;
 import org.junit.rules.Timeout;
-import varve.Answer;
-import varve.Codec;
-import varve.Freshness;
-import varve.Leadership;
-import varve.MapState;
-import varve.PersistentMap;
-import varve.Replica;
-import varve.Reply;
-import varve.RoleListener;
-import varve.StateMachine;
-import varve.StateMachines;
-import varve.StateMap;
-import varve.VarveException;
-import varve.View;
 
-/**
- * Odd programs that release 0.4.0 allows. Each one quotes its permission. Every later release must
- * run them, so this file never changes.
- */
-public final class Allowed040 {
+/** Odd programs that the Javadoc permits. Each program quotes its permission. */
+public final class OddMapsTest {
   private final TemporaryFolder folder = new TemporaryFolder();
 
   @Rule public final RuleChain rules = RuleChain.outerRule(folder).around(Timeout.seconds(60));
@@ -93,9 +78,7 @@ public final class Allowed040 {
         .option("prepared_segments", 1);
   }
 
-  private static byte[] bytes(String text) {
-    return text.getBytes(UTF_8);
-  }
+  private static byte[] bytes(String text) { return text.getBytes(UTF_8); }
 
   private static long write(Replica replica, String word) {
     return replica.submit(bytes(word)).join().reply().code();
@@ -231,18 +214,17 @@ public final class Allowed040 {
     CompletableFuture<Replica> leader = new CompletableFuture<>();
     Thread worker = new Thread(() -> closes(leader.join()));
     worker.start();
-    RoleListener listener =
-        new RoleListener() {
-          @Override
-          public void onActive(Replica self, Leadership leadership) {
-            leader.complete(self);
-          }
+    RoleListener listener = new RoleListener() {
+      @Override
+      public void onActive(Replica self, Leadership leadership) {
+        leader.complete(self);
+      }
 
-          @Override
-          public void onStandby(VarveException why) throws Exception {
-            worker.join();
-          }
-        };
+      @Override
+      public void onStandby(VarveException why) throws Exception {
+        worker.join();
+      }
+    };
     builder().listener(listener).start(new Words()).await();
     assertFalse(worker.isAlive());
   }
@@ -301,9 +283,7 @@ public final class Allowed040 {
       final StateMap<byte[], Long> txids = map("txids", Codec.BYTES, Codec.LONG);
       transient int count;
 
-      Program(String emptyMap) {
-        map(emptyMap, Codec.LONG, Codec.LONG);
-      }
+      Program(String emptyMap) { map(emptyMap, Codec.LONG, Codec.LONG); }
 
       @Override
       protected Reply apply(long txid, byte[] key) {

@@ -1,10 +1,10 @@
-// Programs that the headers of 0.4.0 permit, beside those of 0.3.0. This file never changes.
+// Odd programs that the headers permit: messages, overrides, and the ends of terms.
 #include <sys/resource.h>
 
 #include <future>
 #include <vector>
 
-#include "tests/promise/0.3.0/states.h"
+#include "tests/library/headers/odd_programs.h"
 
 namespace odd {
 namespace {

@@ -1,11 +1,11 @@
-// Programs that the headers and the manual of 0.5.0 permit. This file never changes.
+// Odd programs that the headers permit: timers, calls, indexes and watches.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <vector>
 
-#include "tests/promise/0.3.0/states.h"
+#include "tests/library/headers/odd_programs.h"
 #include "varve/calls.h"
 #include "varve/record_index.h"
 #include "varve/service.h"

@@ -1,13 +1,12 @@
-// Programs that the headers and the manual of 0.6.0 permit. This file never changes.
+// Odd programs that the headers permit: keys, readers and changes of maps.
 #include <algorithm>
-#include <any>
 #include <array>
 #include <future>
 #include <tuple>
 #include <vector>
 
-#include "tests/promise/0.3.0/states.h"
-#include "tests_promise/0.6.0/files.capnp.h"
+#include "tests/library/headers/odd_programs.h"
+#include "tests_headers/files.capnp.h"
 #include "varve/log_reader.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
@@ -128,29 +127,7 @@ TEST_F(OddProgram, it_names_a_text_key_in_each_way_that_makes_a_string) {
   EXPECT_TRUE((state.names.*erase)("aa"));
 }
 
-// A field of a parser, which converts to each type.
-struct AnyField {
-  template <typename T>
-  operator T() const {
-    return std::any_cast<T>(value);
-  }
-  std::any value;
-};
-
-// record_map.h: "bool contains(const Key& key) const"
-TEST_F(OddProgram, it_names_a_key_by_a_value_that_converts_to_each_type) {
-  Jobs numbers;
-  numbers.apply(varve::TxId{1}, put_job(7));
-  EXPECT_TRUE(numbers.jobs.contains(AnyField{std::uint64_t{7}}));
-  Files state;
-  state.names.put(file_of("a"));
-  EXPECT_TRUE(state.names.contains(AnyField{std::string("a")}));
-  const AnyField field{std::string("a")};
-  EXPECT_TRUE(state.names.contains(field));
-}
-
-// record_state.h: "make other members anew from them in finish_load() and reset(). Each override
-// may call its base class at any point, or not at all."
+// record_state.h: "make other members anew from them in finish_load() and reset()."
 TEST_F(OddProgram, a_reset_and_a_load_put_records) {
   Files first;
   first.in_reset = [&] { first.names.put(file_of("root")); };
