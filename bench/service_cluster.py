@@ -252,7 +252,7 @@ class VarveService(Service):
         with contextlib.ExitStack() as on_failure:
             on_failure.push(self)
             if self.timeout_ms != self.default_timeout_ms:
-                self.run("ha", "set", "--journal", self.journal(), "--lease",
+                self.run("ha", "set", "--journal", self.journal(), "--election-timeout",
                          f"{self.timeout_ms}ms")
             wait_until(f"all members have a lease of {self.timeout_ms} ms",
                        lambda: all(one["lease_ms"] == self.timeout_ms for one in self.statuses()))

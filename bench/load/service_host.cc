@@ -315,7 +315,6 @@ class ServiceHost {
 
   Result<void> start() {
     ServiceOptions all;
-    all.engine.checkpoint_waits_for_growth = true;
     all.replica.views_on_demand = true;
     EmbeddedNodeOptions& node = all.node.emplace();
     node.directory = options_.directory + "/node";

@@ -138,8 +138,8 @@ struct Options {
   bool stop_on_suspicion = false;
 
   // checkpoint_transactions and checkpoint_log_bytes count only when the log has also outgrown the
-  // last image. Without it the images of a large state can cost many times as much as its log.
-  bool checkpoint_waits_for_growth = false;
+  // last image. With false the images of a large state can cost many times as much as its log.
+  bool checkpoint_waits_for_growth = true;
 };
 
 // A transaction that is durable and applied.

@@ -102,7 +102,7 @@ Result<Configuration> with_planned_lease(Configuration configuration, const Form
       ErrorCode::kExists,
       fmt::format(
           "formatting: the journal was begun with an election timeout of {}; finish the format "
-          "without --lease, and change it with `varve ha set`",
+          "without --election-timeout, and change it with `varve ha set`",
           lease_text(lease_of(configuration))));
 }
 

@@ -15,7 +15,7 @@ std::string format_advice(const JournalUrl& url, const Options& options) {
   std::string command = "varve journal format " + shell_word(options.journal);
   // A store keeps the election timeout that it gets at the format.
   if (!traits.has_files && !traits.has_nodes && options.store_lease.count() > 0)
-    command += fmt::format(" --lease {}ms", options.store_lease.count());
+    command += fmt::format(" --election-timeout {}ms", options.store_lease.count());
   return fmt::format(
       "if a journal should be there, check the address{}; to make a new one, run `{}`",
       traits.has_files || traits.has_nodes ? " and the mounts" : "", command);

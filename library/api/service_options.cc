@@ -51,7 +51,7 @@ void derive_options(AllOptions& config, const std::vector<Setting>& settings,
   if (replica.name.empty()) replica.name = config.node.name;
   if (!is_set("replica.forward"))
     replica.forward = !replica.listen.empty() && (journal.elects || !replica.replicas.empty());
-  if (replica.start_patience.count() == 0)
+  if (!is_set("replica.start_patience_ms"))
     replica.start_patience = std::chrono::milliseconds::max();
 }
 

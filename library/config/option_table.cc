@@ -173,7 +173,7 @@ std::vector<OptionRow> make_option_table() {
        "used a journal. With TLS the host must be in tls.admins."},
       {{FIELD(replica.start_patience)}, time_range(),
        "The start waits this long for the journal, also for its format, move or restore. 0 means "
-       "for ever in a file, and one attempt in a program."},
+       "one attempt. Not set in a file: for ever."},
       {{FIELD(engine.quorum_patience)}, time_range(100, 3'600'000),
        "One attempt waits this long for a majority of the nodes."},
       {{FIELD(engine.arbiter)}, kPlace, "Store that breaks the tie of two nodes."},

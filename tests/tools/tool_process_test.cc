@@ -116,9 +116,10 @@ TEST_F(ToolProcessTest, commands_for_replicas_want_a_quorum_and_names) {
   for (const std::string& arguments :
        {std::string("ha"), std::string("ha status"), "ha dance" + quorum, "ha transfer" + quorum,
         "ha wait-active --timeout 0" + quorum, "ha wait-active --timeout 5x" + quorum,
-        "ha set" + quorum, "ha set --lease 10" + quorum, "ha set --lease 299ms" + quorum,
-        "ha set --lease 6m" + quorum, "ha set --lease -1s" + quorum,
-        std::string("ha pause --journal file:///a"), std::string("ha status --journal a"),
+        "ha set" + quorum, "ha set --election-timeout 10" + quorum,
+        "ha set --election-timeout 299ms" + quorum, "ha set --election-timeout 6m" + quorum,
+        "ha set --election-timeout -1s" + quorum, std::string("ha pause --journal file:///a"),
+        std::string("ha status --journal a"),
         std::string("ha transfer --to rm2 --journal file:///a"),
         std::string("ha finalize-upgrade --journal shared:///a")}) {
     const Ended ended = run(arguments);

@@ -14,7 +14,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
 #include "tools/admin/commands.h"
-#include "tools/admin/lease_option.h"
+#include "tools/admin/election_timeout_option.h"
 #include "tools/admin/safe_to_stop.h"
 #include "tools/admin/skip_command.h"
 #include "tools/view/journal_run.h"
@@ -180,7 +180,7 @@ void add_ha_set(CLI::App& group, Command& chosen) {
         return ha_set_lease(console, asked.journal, asked.lease);
       },
       chosen);
-  add_lease_option(*command, options->lease)->required();
+  add_election_timeout_option(*command, options->lease)->required();
 }
 
 void add_ha_finalize_upgrade(CLI::App& group, Command& chosen) {

@@ -8,7 +8,7 @@
 #include "tools/admin/check_command.h"
 #include "tools/admin/close_command.h"
 #include "tools/admin/commands.h"
-#include "tools/admin/lease_option.h"
+#include "tools/admin/election_timeout_option.h"
 #include "tools/view/journal_run.h"
 #include "tools/view/time_range.h"
 #include "tools/view/view_command.h"
@@ -100,7 +100,7 @@ void add_format(CLI::App& group, Command& chosen) {
                    "with --move-from: the directory of the journal's images, if they are not in "
                    "the journal or in \"images\" beside it")
       ->type_name("DIR");
-  add_lease_option(*command, options->lease)->excludes("--from");
+  add_election_timeout_option(*command, options->lease)->excludes("--from");
   command
       ->add_option("--timeout", options->timeout_s,
                    "wait this long for nodes that are still starting; default: do not wait")

@@ -67,7 +67,7 @@ inline constexpr std::string_view kCommandExamples[] = {
     "ha transfer --profile cluster/profile.toml --to h2",
     "ha pause --profile cluster/profile.toml --for 10m",
     "ha resume --profile cluster/profile.toml",
-    "ha set --profile cluster/profile.toml --lease 2s",
+    "ha set --profile cluster/profile.toml --election-timeout 2s",
     "ha wait-active --profile cluster/profile.toml --timeout 30s",
     "ha safe-to-stop quorum://h1:8485,h2:8485,h3:8485/main h1",
     "ha finalize-upgrade --profile cluster/profile.toml",

@@ -32,7 +32,7 @@ std::string duration_in_words(Diagnosis::Duration time) {
 
 // The advice for a delay that is too near the lease.
 std::string longer_lease(Diagnosis::Duration delay) {
-  return fmt::format("`varve ha set --lease {}s`",
+  return fmt::format("`varve ha set --election-timeout {}s`",
                      std::clamp<std::int64_t>(
                          std::chrono::ceil<std::chrono::seconds>(10 * delay).count(), 1, 300));
 }

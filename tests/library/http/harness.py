@@ -91,7 +91,7 @@ class ClusterTest(unittest.TestCase):
 
     @classmethod
     def begin(cls):
-        cls.cluster.begin("--lease", "10s")  # a busy machine must cause no election
+        cls.cluster.begin("--election-timeout", "10s")  # a busy machine must cause no election
 
     @classmethod
     def tearDownClass(cls):

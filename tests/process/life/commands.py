@@ -183,7 +183,7 @@ RUNNING = [
     Row("ha resume", ONE_REPLICA),
     Row("ha pause --for 2s", ONE_REPLICA),
     Row("ha transfer --to {standby}", ONE_REPLICA, after=wait_for_standbys),
-    Row("ha set --lease 3s", {**ONE_REPLICA, STORES: "store_lease|quorum://"}),
+    Row("ha set --election-timeout 3s", {**ONE_REPLICA, STORES: "store_lease|quorum://"}),
     Row("ha finalize-upgrade"),
     Row("ha skip --yes 2", {("file",): "stop that one first",
                             (*NODES, *STORES): "has applied transaction 2"}),

@@ -26,7 +26,7 @@ def start(cluster):
         varve("journal format")
     else:
         # A busy machine must cause no election. The failover after a kill takes no longer.
-        varve("journal format", "--lease", "10s", "--timeout", PATIENCE_S)
+        varve("journal format", "--election-timeout", "10s", "--timeout", PATIENCE_S)
     cluster.start_clients()
     cluster.leader()
     cluster.deposit_as_operator(1)

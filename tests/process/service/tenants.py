@@ -38,7 +38,7 @@ ARGUMENTS = {
     "report": ["J", "--output", "OUT"], "backup": ["J", "OUT"], "journal fetch": ["J", "OUT"],
     "journal add": ["J", "localhost:1"], "journal remove": ["J", "a.localhost:8485"],
     "journal replace": ["J", "a.localhost:8485", "localhost:1"], "journal format": ["J", *QUICK],
-    "ha transfer": ["J", "--to", "a.localhost"], "ha set": ["J", "--lease", "3s"],
+    "ha transfer": ["J", "--to", "a.localhost"], "ha set": ["J", "--election-timeout", "3s"],
     "ha wait-active": ["J", *QUICK], "ha safe-to-stop": ["J", "a.localhost"],
     "ha skip": ["J", "1"], "submit": ["J", NOTE_OF_BOB, *QUICK],
     "query": ["J", CARELESS, *QUICK], "call": ["J", CARELESS, *QUICK],

@@ -86,7 +86,7 @@ TEST_F(JournalProcessTest, every_command_wants_an_address_that_is_one) {
 }
 
 TEST_F(JournalProcessTest, what_is_for_a_quorum_refuses_a_directory) {
-  expect(kExitFailed, "format --lease 5s file://" + directory_.path("j"));
+  expect(kExitFailed, "format --election-timeout 5s file://" + directory_.path("j"));
   for (const std::string command : {"status", "follow", "fence"})
     expect(kExitUsage, command + " file://" + directory_.path("j"));
 }

@@ -70,7 +70,7 @@ TEST_F(DoctorFindings, the_lease_that_a_round_trip_asks_for_is_long_enough) {
   EXPECT_EQ(of(&Diagnosis::round_trip, 200ms, 2s), Severity::kFine);
   EXPECT_EQ(of(&Diagnosis::round_trip, 200ms, 300ms), Severity::kProblem);
   EXPECT_EQ(of(&Diagnosis::round_trip, 250ms, 2s), Severity::kWarning);
-  EXPECT_THAT(newest().advice, ::testing::HasSubstr("--lease 3s"));
+  EXPECT_THAT(newest().advice, ::testing::HasSubstr("--election-timeout 3s"));
   EXPECT_EQ(of(&Diagnosis::round_trip, 250ms, 3s), Severity::kFine);
 }
 

@@ -1,4 +1,4 @@
-#include "tools/admin/lease_option.h"
+#include "tools/admin/election_timeout_option.h"
 
 #include <string>
 
@@ -17,15 +17,15 @@ Result<std::chrono::milliseconds> parse_lease(const std::string& text) {
 
 }  // namespace
 
-CLI::Option* add_lease_option(CLI::App& command, std::chrono::milliseconds& lease) {
+CLI::Option* add_election_timeout_option(CLI::App& command, std::chrono::milliseconds& lease) {
   const auto take = [&lease](const CLI::results_t& words) {
     const auto parsed = parse_lease(words.back());
-    if (!parsed) throw CLI::ValidationError("--lease", parsed.error().text());
+    if (!parsed) throw CLI::ValidationError("--election-timeout", parsed.error().text());
     lease = *parsed;
     return true;
   };
   return command
-      .add_option("--lease", take,
+      .add_option("--election-timeout", take,
                   "a silent leader is replaced after this time: 300ms to 5m; a journal without "
                   "this setting has 2s")
       ->type_name("TIME");

@@ -1,4 +1,4 @@
-// `--lease TIME`, which `varve journal format` and `varve ha set` take.
+// `--election-timeout TIME`, which `varve journal format` and `varve ha set` take.
 #pragma once
 
 #include <chrono>
@@ -8,6 +8,6 @@
 namespace varve {
 
 // `lease` outlives the parse. A time without a unit, or out of range, is wrong usage.
-CLI::Option* add_lease_option(CLI::App& command, std::chrono::milliseconds& lease);
+CLI::Option* add_election_timeout_option(CLI::App& command, std::chrono::milliseconds& lease);
 
 }  // namespace varve
