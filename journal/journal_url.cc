@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "store/store_address.h"
 
 namespace varve {
@@ -33,12 +34,6 @@ Result<std::string> parse_path(std::string_view url, std::string_view path) {
   return std::string(path);
 }
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 // Why `host` is not HOST:PORT, if it is not.
 std::optional<std::string_view> host_defect(std::string_view host) {
   const auto is_odd = [](unsigned char c) {
@@ -62,13 +57,13 @@ Result<JournalUrl> parse_quorum(std::string_view url) {
   if (slash == std::string_view::npos) return refuse(url, "the journal's name is missing");
   JournalUrl result;
   result.kind = JournalUrl::Kind::kQuorum;
-  result.name = without_blanks(rest.substr(slash + 1));
+  result.name = trimmed(rest.substr(slash + 1));
   if (!is_journal_name(result.name))
     return refuse(url, "the journal's name is not 1 to 64 of letters, digits, '-', '_', '.'");
   rest = rest.substr(0, slash);
   while (true) {
     const auto comma = rest.find_first_of(",;");
-    const std::string_view host = without_blanks(rest.substr(0, comma));
+    const std::string_view host = trimmed(rest.substr(0, comma));
     if (const auto defect = host_defect(host)) return refuse(url, *defect);
     const auto is_it = [&](const std::string& known) { return is_same_address(known, host); };
     if (std::ranges::any_of(result.hosts, is_it)) return refuse(url, "a member is named twice");

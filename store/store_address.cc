@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "base/result.h"
+#include "base/text_parts.h"
 
 namespace varve {
 namespace {
@@ -16,20 +17,6 @@ constexpr std::string_view kBehindScheme = "://";
 
 tl::unexpected<Error> bad_address(std::string why) {
   return fail(ErrorCode::kInvalidArgument, std::move(why));
-}
-
-std::string_view trimmed_of_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) + 1 - first);
-}
-
-// Removes the text up to the first of `separators` and that separator, and returns the text.
-std::string_view take_until(std::string_view& text, std::string_view separators) {
-  const std::string_view taken = text.substr(0, text.find_first_of(separators));
-  text.remove_prefix(std::min(taken.size() + 1, text.size()));
-  return taken;
 }
 
 bool is_address_word(std::string_view text, std::string_view signs = "-_.") {
@@ -79,7 +66,7 @@ Result<StoreAddress> read_store_place(std::string_view text) {
   if (address.scheme == "s3" && !is_address_word(hosts))
     return bad_address("expected s3://BUCKET/PATH; name the server with ?endpoint=https://HOST");
   do {
-    const std::string_view host = trimmed_of_blanks(take_until(hosts, ",;"));
+    const std::string_view host = trimmed(take_until(hosts, ",;"));
     if (!is_store_host(host)) return bad_address("a server is not HOST or HOST:PORT");
     address.hosts.emplace_back(host);
   } while (!hosts.empty());
@@ -111,7 +98,7 @@ Result<StoreAddress> read_store_address(std::string_view text,
   if (!has_store_scheme(text)) return read_store_directory(text);
   if (text.find('@') != std::string_view::npos)
     return bad_address("it holds a login; keys come from files or the environment");
-  text = trimmed_of_blanks(text);
+  text = trimmed(text);
   ASSIGN_OR_RETURN(StoreAddress address, read_store_place(take_until(text, "?")));
   std::set<std::string_view> seen;
   while (!text.empty()) {

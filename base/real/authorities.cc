@@ -46,21 +46,21 @@ bool is_signed_by(X509_CRL& list, X509& issuer) {
 }
 
 Result<Authorities> Authorities::read(const std::string& pem) {
+  ASSIGN_OR_RETURN(PemObjects objects, read_pem(pem));
   Authorities all;
-  for (const std::string& block : pem_blocks(pem)) {
-    if (block.starts_with("-----BEGIN CERTIFICATE-----")) {
-      ASSIGN_OR_RETURN(auto certificate, from_pem(block, ::PEM_read_bio_X509, "a certificate"));
-      all.certificates_.push_back(std::move(certificate));
-    } else if (block.starts_with("-----BEGIN X509 CRL-----")) {
-      ASSIGN_OR_RETURN(auto list, from_pem(block, ::PEM_read_bio_X509_CRL, "a revocation list"));
-      // OpenSSL sorts a list at the first search, which must not meet a search of another thread.
-      const Ssl<ASN1_INTEGER> any(::ASN1_INTEGER_new());
-      if (any != nullptr) ::X509_CRL_get0_by_serial(list.get(), nullptr, any.get());
-      all.lists_.push_back(std::move(list));
-    } else {
-      continue;
-    }
-    all.public_pem_ += block + "\n";
+  all.certificates_ = std::move(objects.certificates);
+  all.lists_ = std::move(objects.lists);
+  for (const Ssl<X509>& certificate : all.certificates_) {
+    ASSIGN_OR_RETURN(const std::string text, to_pem(*certificate));
+    all.public_pem_ += text;
+  }
+  for (const Ssl<X509_CRL>& list : all.lists_) {
+    ASSIGN_OR_RETURN(const std::string text,
+                     to_pem([&](BIO* bio) { return ::PEM_write_bio_X509_CRL(bio, list.get()); }));
+    all.public_pem_ += text;
+    // OpenSSL sorts a list at the first search, which must not meet a search of another thread.
+    const Ssl<ASN1_INTEGER> any(::ASN1_INTEGER_new());
+    if (any != nullptr) ::X509_CRL_get0_by_serial(list.get(), nullptr, any.get());
   }
   // DER begins each object identifier with this byte, and no text has it. It goes into the public
   // text too, so that the doctor finds the fault.

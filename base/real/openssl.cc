@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <openssl/err.h>
 
-#include <algorithm>
 #include <array>
 #include <ctime>
+#include <utility>
 
 namespace varve {
 namespace {
@@ -25,17 +25,23 @@ Error ssl_error(std::string_view doing) {
           fmt::format("{}: {}", doing, reason == nullptr ? "OpenSSL failed" : reason)};
 }
 
-std::vector<std::string> pem_blocks(const std::string& text) {
-  constexpr char kBegin[] = "-----BEGIN ";
-  std::vector<std::string> blocks;
-  for (std::size_t at = text.find(kBegin); at != text.npos;) {
-    const std::size_t next = text.find(kBegin, at + 1);
-    const std::size_t line_end =
-        std::min(text.find('\n', text.find("-----END ", at)), text.size() - 1) + 1;
-    blocks.push_back(text.substr(at, std::min(line_end, next) - at));
-    at = next;
+Result<PemObjects> read_pem(std::string text) {
+  // OpenSSL finds a block only at the start of a line.
+  constexpr std::string_view kBegin = "-----BEGIN ";
+  for (std::size_t at = 0; (at = text.find(kBegin, at)) != text.npos; at += kBegin.size())
+    text.insert(at, 1, '\n');
+  const Ssl<BIO> bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  STACK_OF(X509_INFO)* const infos =
+      bio == nullptr ? nullptr : ::PEM_X509_INFO_read_bio(bio.get(), nullptr, no_password, nullptr);
+  if (infos == nullptr) return fail(ssl_error("reading a certificate or a revocation list"));
+  PemObjects objects;
+  for (int i = 0; i < sk_X509_INFO_num(infos); ++i) {
+    X509_INFO& info = *sk_X509_INFO_value(infos, i);
+    if (info.x509 != nullptr) objects.certificates.emplace_back(std::exchange(info.x509, nullptr));
+    if (info.crl != nullptr) objects.lists.emplace_back(std::exchange(info.crl, nullptr));
   }
-  return blocks;
+  sk_X509_INFO_pop_free(infos, ::X509_INFO_free);
+  return objects;
 }
 
 Result<std::string> to_pem(const std::function<int(BIO*)>& write) {
@@ -44,6 +50,10 @@ Result<std::string> to_pem(const std::function<int(BIO*)>& write) {
   char* bytes = nullptr;
   const auto size = BIO_get_mem_data(bio.get(), &bytes);
   return std::string(bytes, static_cast<std::size_t>(size));
+}
+
+Result<std::string> to_pem(X509& certificate) {
+  return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, &certificate); });
 }
 
 std::string name_text(const X509_NAME* name) {

@@ -32,22 +32,32 @@ using Ssl = std::unique_ptr<T, FreeSsl>;
 // kInvalidArgument, with the last of this thread's errors of OpenSSL. It clears them.
 Error ssl_error(std::string_view doing);
 
-// Each block from its line BEGIN to the end of its line END. A block may begin in the middle of a
-// line, as after `cat` of files without a last newline.
-std::vector<std::string> pem_blocks(const std::string& text);
+// For OpenSSL's readers, which would otherwise ask at the terminal.
+inline int no_password(char* /*buffer*/, int /*size*/, int /*is_writing*/, void* /*data*/) {
+  return 0;
+}
+
+// Each kind is in the order of the text.
+struct PemObjects {
+  std::vector<Ssl<X509>> certificates;
+  std::vector<Ssl<X509_CRL>> lists;
+};
+// Ignores other blocks, and the text between blocks. A block may begin in the middle of a line, as
+// after `cat` of files without a last newline.
+Result<PemObjects> read_pem(std::string text);
 
 // The first object of that type in the text. It asks for no password.
 template <typename T>
 Result<Ssl<T>> from_pem(const std::string& text, T* (*read)(BIO*, T**, pem_password_cb*, void*),
                         std::string_view what) {
   const Ssl<BIO> bio(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-  const auto ask_nobody = [](char*, int, int, void*) { return 0; };
-  Ssl<T> object(bio == nullptr ? nullptr : read(bio.get(), nullptr, ask_nobody, nullptr));
+  Ssl<T> object(bio == nullptr ? nullptr : read(bio.get(), nullptr, no_password, nullptr));
   if (object == nullptr) return fail(ssl_error("reading " + std::string(what)));
   return object;
 }
 // `write` returns 1 for success.
 Result<std::string> to_pem(const std::function<int(BIO*)>& write);
+Result<std::string> to_pem(X509& certificate);
 
 // "/CN=j1", cut to 200 bytes.
 std::string name_text(const X509_NAME* name);

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "base/result.h"
+#include "base/text_parts.h"
 
 namespace varve {
 namespace {
@@ -78,9 +79,10 @@ Result<std::vector<std::string>> CsvReader::next() {
 }
 
 Result<void> CsvReader::skip_byte_order_mark() {
-  if (input_.peek() != 0xEF) return ok();
-  input_.ignore();
-  if (input_.get() == 0xBB && input_.get() == 0xBF) return ok();
+  if (input_.peek() != static_cast<unsigned char>(kByteOrderMark.front())) return ok();
+  std::string start(kByteOrderMark.size(), '\0');
+  input_.read(start.data(), std::ssize(start));
+  if (start == kByteOrderMark) return ok();
   return bad_csv("the file begins with a corrupt byte order mark; save it as CSV in UTF-8");
 }
 

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text_parts.h"
+
 namespace varve {
 
 // Checks one head. Each function returns what is wrong; nullopt: nothing is.
@@ -59,6 +61,7 @@ class HeadRules {
 
  private:
   Fault take_request_line(std::string_view line) {
+    if (const Fault fault = fault_of_bytes(line)) return fault;
     line = trimmed(line);
     const std::size_t first = line.find_first_of(" \t");
     const std::size_t last = line.find_last_of(" \t");
@@ -68,7 +71,7 @@ class HeadRules {
         !version.starts_with("HTTP/1.") || version.back() < '0' || version.back() > '9')
       return "expected a method, a target and HTTP/1.1 in the first line";
     is_old_ = version.back() == '0';
-    return fault_of_bytes(line);
+    return std::nullopt;
   }
 
   static Fault fault_of_bytes(std::string_view line) {
@@ -82,11 +85,6 @@ class HeadRules {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
              signs.find(c) != signs.npos;
     });
-  }
-
-  static std::string_view trimmed(std::string_view text) {
-    text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t")));
-    return text.substr(0, text.find_last_not_of(" \t") + 1);
   }
 
   static std::string lower_case(std::string_view text) {

@@ -11,6 +11,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/text/kj_text.h"
+#include "base/text_parts.h"
 #include "journal/health/head_rules.h"
 
 namespace varve {
@@ -31,10 +32,6 @@ tl::unexpected<Error> bad_message(std::string text) {
 tl::unexpected<Error> body_is_too_large() {
   return fail(ErrorCode::kTooLarge,
               fmt::format("body: expected at most {} bytes", kHttpBodyBytesMax));
-}
-
-std::string_view without_last_blanks(std::string_view text) {
-  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
 }
 
 bool asks_to_close(std::string options) {
@@ -87,14 +84,14 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   const std::string_view all(text.begin(), text.size());
   if (const auto fault = HeadRules::fault_of_head(all))
     return bad_message(fmt::format("head: {}", *fault));
-  const bool is_old = without_last_blanks(all.substr(0, all.find('\n'))).ends_with("HTTP/1.0");
+  const bool is_old = trimmed(all.substr(0, all.find('\n'))).ends_with("HTTP/1.0");
   kj::HttpHeaders headers(*names.table);
   auto parsed = headers.tryParseRequest(text);
   if (parsed.is<kj::HttpHeaders::ProtocolError>())
     return bad_message(
         fmt::format("head: {}", view(parsed.get<kj::HttpHeaders::ProtocolError>().description)));
   const auto field = [&headers](kj::HttpHeaderId id) -> std::optional<std::string> {
-    KJ_IF_MAYBE (value, headers.get(id)) return std::string(without_last_blanks(view(*value)));
+    KJ_IF_MAYBE (value, headers.get(id)) return std::string(trimmed(view(*value)));
     return std::nullopt;
   };
   HttpHead head;
@@ -222,10 +219,10 @@ Task<Result<void>> HttpStream::read_bytes(std::uint64_t count, std::string* into
 Task<Result<void>> HttpStream::read_chunks(std::string& body, MemoryShare* share) {
   for (std::uint64_t all = 0;;) {
     CO_ASSIGN_OR_RETURN(const std::string line, co_await read_line());
-    const auto digits = without_last_blanks(std::string_view(line).substr(0, line.find(';')));
+    const std::string_view digits = trimmed(std::string_view(line).substr(0, line.find(';')));
     std::uint64_t size = 0;
     const auto read = std::from_chars(digits.begin(), digits.end(), size, 16);
-    if (read.ec != std::errc() || read.ptr != digits.end())
+    if (read.ec != std::errc() || read.ptr != digits.end() || digits.data() != line.data())
       co_return bad_message("body: expected the size of a chunk");
     if (size == 0) break;
     if (size > kHttpBodyBytesMax - all) co_return body_is_too_large();

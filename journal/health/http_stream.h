@@ -1,6 +1,7 @@
 // The messages of one connection of the pages or of the HTTP interface, as RFC 9112 frames them.
 // KJ parses the head. KJ's server is not used, because that server knows no trailers, fails on some
-// valid heads, and cannot end a connection in order.
+// valid heads, and cannot end a connection in order. Boost.Beast's parser would still need the
+// HeadRules: it takes folded lines, a second Host and unknown codings, and refuses a bare LF.
 //
 // Threads: the event loop's.
 // Errors:  a broken connection throws. A read that fails returns kInvalidArgument, kTooLarge, or

@@ -12,6 +12,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
+#include "base/text_parts.h"
 #include "library/config/toml_file.h"
 
 namespace varve {
@@ -31,7 +32,7 @@ Result<std::optional<TomlEntry>> entry_of(const std::string& text, const std::st
 }
 
 std::size_t start_of_line(const std::string& text, unsigned line) {
-  std::size_t at = text.starts_with("\xEF\xBB\xBF") ? 3 : 0;
+  std::size_t at = text.size() - without_byte_order_mark(text).size();
   for (; line > 1; --line) at = text.find('\n', at) + 1;
   return at;
 }

@@ -28,6 +28,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "base/whole_file.h"
 #include "store/back_end.h"
 
@@ -51,11 +52,6 @@ struct AwsProfile {
 constexpr std::string_view kIniBlanks = " \t";
 constexpr std::size_t kAwsProblemsMax = 3;
 
-std::string_view ini_trimmed(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kIniBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kIniBlanks) + 1);
-}
-
 bool is_ini_comment(std::string_view text) {
   return text.empty() || text.front() == '#' || text.front() == ';';
 }
@@ -64,12 +60,12 @@ bool is_ini_comment(std::string_view text) {
 std::string_view plain_ini_value(std::string_view text) {
   if (text.starts_with('"') || text.starts_with('\'')) {
     const std::size_t end = text.find(text.front(), 1);
-    if (end != text.npos && is_ini_comment(ini_trimmed(text.substr(end + 1))))
+    if (end != text.npos && is_ini_comment(trimmed(text.substr(end + 1))))
       return text.substr(1, end - 1);
   }
   for (std::size_t at = text.find_first_of(kIniBlanks); at != text.npos;
        at = text.find_first_of(kIniBlanks, at + 1))
-    if (is_ini_comment(text.substr(at + 1))) return ini_trimmed(text.substr(0, at));
+    if (is_ini_comment(text.substr(at + 1))) return trimmed(text.substr(0, at));
   return text;
 }
 
@@ -91,7 +87,7 @@ class AwsFile {
       const std::string_view line = rest.substr(0, rest.find_first_of("\r\n"));
       rest.remove_prefix(line.size());
       rest.remove_prefix(std::min<std::size_t>(rest.starts_with("\r\n") ? 2 : 1, rest.size()));
-      take_line(line.substr(line.starts_with("\xEF\xBB\xBF") ? 3 : 0));
+      take_line(without_byte_order_mark(line));
     }
     publish();
   }
@@ -99,7 +95,7 @@ class AwsFile {
  private:
   void take_line(std::string_view line) {
     const std::size_t indent = line.find_first_not_of(kIniBlanks);
-    line = ini_trimmed(line);
+    line = trimmed(line);
     if (is_ini_comment(line)) return;
     if (line.starts_with('[')) return begin_section(line);
     if (section_ == Section::kNone) return refuse_line("comes before the first section");
@@ -111,11 +107,11 @@ class AwsFile {
   void begin_section(std::string_view line) {
     parent_indent_.reset();
     const std::size_t end = line.find(']');
-    if (end == line.npos || !is_ini_comment(ini_trimmed(line.substr(end + 1))))
+    if (end == line.npos || !is_ini_comment(trimmed(line.substr(end + 1))))
       refuse_line("is not [SECTION]");
-    std::string_view name = ini_trimmed(line.substr(1, end - 1));
+    std::string_view name = trimmed(line.substr(1, end - 1));
     const bool has_word = name.starts_with("profile ") || name.starts_with("profile\t");
-    if (is_config_ && has_word) name = ini_trimmed(name.substr(name.find_first_of(kIniBlanks)));
+    if (is_config_ && has_word) name = trimmed(name.substr(name.find_first_of(kIniBlanks)));
     const bool is_named = name == profile_.name || plain_ini_value(name) == profile_.name;
     const bool is_ours = is_named && (!is_config_ || has_word || name == "default");
     section_ = is_ours ? Section::kOurs : Section::kOther;
@@ -124,12 +120,12 @@ class AwsFile {
 
   void take_setting(std::string_view line, std::size_t indent) {
     const std::size_t sign = line.find_first_of("=:");
-    std::string name(ini_trimmed(line.substr(0, sign)));
+    std::string name(trimmed(line.substr(0, sign)));
     for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != '"'; };
     if (sign == line.npos || name.empty() || !std::ranges::all_of(name, is_plain))
       return refuse_line("is not NAME = VALUE");
-    std::string_view value = ini_trimmed(line.substr(sign + 1));
+    std::string_view value = trimmed(line.substr(sign + 1));
     parent_indent_ = value.empty() ? std::optional(indent) : std::nullopt;
     if (name != "credential_process") value = plain_ini_value(value);
     const auto [setting, is_new] = settings_.try_emplace(name, value);
@@ -211,11 +207,6 @@ std::string base64_digest(const EVP_MD* kind, Bytes bytes) {
   return {text.begin(), text.begin() + length};
 }
 
-std::string stripped(std::string text) {
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  return text.erase(0, text.find_first_not_of(" \t"));
-}
-
 // False: the writer is silent for too long, or prints too much.
 bool read_to_the_end(int pipe, std::string& text) {
   std::array<char, 4096> piece{};
@@ -278,9 +269,9 @@ Result<AwsKeys> keys_of_process(const std::string& command, const std::string& p
 }
 
 AwsKeys keys_of_environment() {
-  return {stripped(environment_or("AWS_ACCESS_KEY_ID")),
-          stripped(environment_or("AWS_SECRET_ACCESS_KEY")),
-          stripped(environment_or("AWS_SESSION_TOKEN"))};
+  return {std::string(trimmed(environment_or("AWS_ACCESS_KEY_ID"))),
+          std::string(trimmed(environment_or("AWS_SECRET_ACCESS_KEY"))),
+          std::string(trimmed(environment_or("AWS_SESSION_TOKEN")))};
 }
 
 // The setting that asks for keys from a server. Empty: there is none.

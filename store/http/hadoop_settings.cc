@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "base/whole_file.h"
 #include "store/http/http_client.h"
 
@@ -17,12 +18,6 @@ namespace {
 constexpr int kSubstitutionsMax = 20;
 constexpr int kIncludeDepthMax = 16;
 constexpr std::size_t kConfBytesMax = std::size_t{16} << 20;
-
-std::string trimmed_setting(std::string text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.erase(text.find_last_not_of(kBlanks) + 1);
-  return text.erase(0, text.find_first_not_of(kBlanks));
-}
 
 std::string present_key(const std::string& key) {
   if (key == "fs.default.name") return "fs.defaultFS";
@@ -135,7 +130,7 @@ Result<void> HadoopSettings::take(const XmlElement& element, const std::string& 
     return not_understood(file, element, "a property has a property or an include inside");
   std::map<std::string, std::string> fields = element.attributes;
   collect_fields(element, fields);
-  const std::string key = present_key(trimmed_setting(fields["name"]));
+  const std::string key = present_key(std::string(trimmed(fields["name"])));
   if (fields.contains("value")) set(key, {fields["value"], place_in(file, element)});
   if (fields["final"] == "true") final_.insert(key);
   return ok();
@@ -184,7 +179,7 @@ Result<std::string> HadoopSettings::get(const std::string& key) const {
   std::string value = has(key) ? settings_.at(key).value : "";
   for (int count = 0; count < kSubstitutionsMax; ++count) {
     const std::string_view found = first_variable(value);
-    if (found.empty()) return trimmed_setting(std::move(value));
+    if (found.empty()) return std::string(trimmed(value));
     const std::optional<std::string> text =
         variable(std::string(found.substr(2, found.size() - 3)));
     if (!text)
@@ -203,7 +198,7 @@ Result<std::vector<std::string>> HadoopSettings::list(const std::string& key) co
   std::vector<std::string> items;
   std::istringstream text(value);
   for (std::string item; std::getline(text, item, ',');) {
-    item = trimmed_setting(item);
+    item = std::string(trimmed(item));
     if (!item.empty() && std::ranges::count(items, item) == 0) items.push_back(item);
   }
   return items;

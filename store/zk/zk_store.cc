@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "base/start_thread.h"
+#include "base/text_parts.h"
 #include "base/whole_file.h"
 #include "store/back_end.h"
 #include "store/zk/zk_sessions.h"
@@ -49,8 +50,7 @@ Result<std::string> read_login_file(const std::string& path) {
     return fail(ErrorCode::kPermission,
                 fmt::format("reading {}: {}; expected one line with USER:PASSWORD", kZkLoginFile,
                             text.error().text()));
-  if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
-  return text;
+  return std::string(without_byte_order_mark(*text));
 }
 
 // Every byte of the line belongs to the login, and an existing journal depends on that.

@@ -6,18 +6,12 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "varve/detail/key_text.h"
 
 namespace varve {
 
 namespace {
-
-// Takes the text before the separator, and the separator.
-std::string_view take_until(char separator, std::string_view& text) {
-  const std::string_view front = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(front.size() + 1, text.size()));
-  return front;
-}
 
 Result<void> set_parameter(std::string_view name, const std::string& value, BrowserQuery& query) {
   std::uint64_t number = 0;
@@ -47,8 +41,8 @@ Result<void> set_parameter(std::string_view name, const std::string& value, Brow
 Result<BrowserQuery> BrowserQuery::parse(std::string_view text) {
   BrowserQuery query;
   while (!text.empty()) {
-    std::string_view rest = take_until('&', text);
-    const std::string_view name = take_until('=', rest);
+    std::string_view rest = take_until(text, "&");
+    const std::string_view name = take_until(rest, "=");
     const kj::String value = kj::decodeWwwForm(kj::arrayPtr(rest.data(), rest.size()));
     TRY(set_parameter(name, {value.cStr(), value.size()}, query));
   }

@@ -142,19 +142,19 @@ Result<Authority> make_authority(std::int64_t now_s) {
 Result<std::string> signing_certificate(const Authority& authority) {
   ASSIGN_OR_RETURN(const auto key,
                    from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the CA's key"));
-  TRY(from_pem(authority.certificate, ::PEM_read_bio_X509, "the CA's certificate"));
+  ASSIGN_OR_RETURN(PemObjects objects, read_pem(authority.certificate));
+  if (objects.certificates.empty())
+    return fail(ErrorCode::kInvalidArgument, "reading the CA's certificate: found none in PEM");
   // One key may have several certificates. The one that ends last is the newest.
   Ssl<X509> best;
-  for (const std::string& block : pem_blocks(authority.certificate)) {
-    auto found = from_pem(block, ::PEM_read_bio_X509, "a certificate");
-    if (found && ::X509_check_private_key(found->get(), key.get()) == 1 &&
-        (best == nullptr || ::ASN1_TIME_compare(::X509_get0_notAfter(found->get()),
+  for (Ssl<X509>& found : objects.certificates)
+    if (::X509_check_private_key(found.get(), key.get()) == 1 &&
+        (best == nullptr || ::ASN1_TIME_compare(::X509_get0_notAfter(found.get()),
                                                 ::X509_get0_notAfter(best.get())) > 0))
-      best = std::move(*found);
-  }
+      best = std::move(found);
   if (best == nullptr) return fail(ssl_error("the CA's key does not belong to its certificate"));
   ::ERR_clear_error();
-  return to_pem([&](BIO* bio) { return ::PEM_write_bio_X509(bio, best.get()); });
+  return to_pem(*best);
 }
 
 bool is_signed_by(const std::string& certificate, const std::string& issuer) {
@@ -166,6 +166,19 @@ bool is_signed_by(const std::string& certificate, const std::string& issuer) {
 std::string serial_bytes(const ASN1_INTEGER* serial) {
   const unsigned char* bytes = ::ASN1_STRING_get0_data(serial);
   return {bytes, bytes + ::ASN1_STRING_length(serial)};
+}
+
+std::vector<std::string> pem_blocks(const std::string& text) {
+  constexpr char kBegin[] = "-----BEGIN ";
+  std::vector<std::string> blocks;
+  for (std::size_t at = text.find(kBegin); at != text.npos;) {
+    const std::size_t next = text.find(kBegin, at + 1);
+    const std::size_t line_end =
+        std::min(text.find('\n', text.find("-----END ", at)), text.size() - 1) + 1;
+    blocks.push_back(text.substr(at, std::min(line_end, next) - at));
+    at = next;
+  }
+  return blocks;
 }
 
 std::vector<IssuedCertificate> read_certificates(const std::string& text) {

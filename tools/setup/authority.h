@@ -58,4 +58,8 @@ using Issuer =
 // It reads the authority once, which takes longer than a certificate.
 Result<Issuer> issuer_of(const Authority& authority);
 
+// The text of each block as it stands, from its BEGIN to the end of its line END. The commands edit
+// a user's file by these texts, so that its comments and other blocks stay. OpenSSL tells no place.
+std::vector<std::string> pem_blocks(const std::string& text);
+
 }  // namespace varve

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 
@@ -66,8 +67,7 @@ Result<std::string> RequestReader::bytes_of_entry(Element entry) const {
   if (needs_schema()) return bytes_of_fields(entry);
   std::string& text = entry.text;
   if (form_ == RequestForm::kText) return std::move(text);
-  text.erase(text.find_last_not_of(" \t\r") + 1).erase(0, text.find_first_not_of(" \t"));
-  if (auto bytes = bytes_from_hex(text)) return *std::move(bytes);
+  if (auto bytes = bytes_from_hex(trimmed(text))) return *std::move(bytes);
   return fail(ErrorCode::kInvalidArgument, "expected pairs of hexadecimal digits");
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "base/text_parts.h"
 
 namespace varve {
 
@@ -34,7 +35,7 @@ Result<void> TextDecoder::choose_form() {
   } else if (take_mark("\xfe\xff") || (is_zero(0) && !is_zero(1))) {
     form_ = Form::kBigEndian;
   } else {
-    take_mark("\xef\xbb\xbf");
+    take_mark(kByteOrderMark);
     form_ = Form::kBytes;
   }
   return ok();
