@@ -4,13 +4,9 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,199 +14,20 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "base/result.h"
-#include "base/text/json_writer.h"
-#include "base/text/output.h"
 #include "base/text/utf8.h"
-#include "editlog/format/control.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/replica_survey.h"
-#include "library/json/compiled_schema.h"
-#include "library/json/record_printer.h"
-#include "library/json/reply_json.h"
-#include "library/records/canonical_form.h"
 #include "tools/console/exit_status.h"
+#include "tools/submit/log_schema.h"
+#include "tools/submit/reply_printer.h"
 #include "tools/submit/request_reader.h"
 #include "tools/view/journal_run.h"
-#include "tools/view/log_walk.h"
 #include "varve/client.h"
 #include "varve/query.h"
 
 namespace varve {
 namespace {
-
-// Prints one line for each request, in the order of the requests. It bounds those without a line.
-//
-// Threads: any.
-class ReplyPrinter {
- public:
-  // Sends a request without waiting. The completion is called once, in any order.
-  using Send = std::function<void(Bytes, QueryCompletion)>;
-
-  explicit ReplyPrinter(bool json) : json_(json) {}
-
-  // Before the first request. Data that is a record of its answer_type is printed by its fields.
-  Result<void> use_schema(const SchemaInfo& schema);
-
-  // Waits for room. False: an earlier request has failed, and this one must not follow it. The lock
-  // is held during `send`, so a client still refuses it when that failure is being told just now.
-  bool send(const TypedRequest& request, const Send& send);
-  // Prints the answers of a watch, until it fails or nobody reads them.
-  void follow(Client& client, const TypedRequest& request, SeenAnswer seen);
-  // Prints it behind all replies.
-  void fail_behind(const Error& why);
-  void say(std::string_view line);
-  // Waits for all replies, and returns the exit status.
-  int finish();
-
- private:
-  using Lock = std::unique_lock<std::recursive_mutex>;
-  struct Awaited {
-    std::string place;
-    std::size_t bytes = 0;
-    std::optional<Result<Answer>> result;
-  };
-
-  void take(Awaited& awaited, Result<Answer> result);
-  Lock wait_for_all();
-  void print(const std::string& place, const Result<Answer>& done);
-  void print_json(const Result<Answer>& done);
-  // False: the data is no such record, and nothing is written.
-  bool print_fields(const Reply& reply, JsonWriter& json) const;
-
-  const bool json_;
-  std::unique_ptr<CompiledSchema> schema_;
-  std::optional<RecordPrinter> answers_;
-  std::recursive_mutex mutex_;  // of all below; a completion may come during `send`
-  std::condition_variable_any changed_;
-  StandardOutput out_{STDOUT_FILENO};
-  StandardOutput problems_{STDERR_FILENO};
-  std::deque<Awaited> awaited_;  // its elements do not move
-  std::size_t awaited_bytes_ = 0;
-  bool failed_ = false;
-  bool stopped_ = false;
-};
-
-// More requests wait in the input. A larger one goes alone.
-constexpr std::size_t kRequestsAheadMax = 128;
-constexpr std::size_t kRequestBytesAheadMax = std::size_t{32} << 20;
-
-Result<void> ReplyPrinter::use_schema(const SchemaInfo& schema) {
-  if (schema.answer_type == 0) return ok();
-  ASSIGN_OR_RETURN(schema_, CompiledSchema::load(as_bytes(schema.compiled)));
-  ASSIGN_OR_RETURN(const capnp::StructSchema type, schema_->struct_type(schema.answer_type));
-  answers_.emplace(RecordPrinter::of_answers(type));
-  return ok();
-}
-
-bool ReplyPrinter::print_fields(const Reply& reply, JsonWriter& json) const {
-  return answers_ && write_reply_fields(*answers_, reply, json);
-}
-
-bool ReplyPrinter::send(const TypedRequest& request, const Send& send) {
-  Lock lock(mutex_);
-  changed_.wait(lock, [&] {
-    return awaited_.empty() || (awaited_.size() < kRequestsAheadMax &&
-                                awaited_bytes_ + request.bytes.size() <= kRequestBytesAheadMax);
-  });
-  if (stopped_ || out_.closed()) return false;
-  awaited_.push_back({request.place, request.bytes.size(), std::nullopt});
-  awaited_bytes_ += request.bytes.size();
-  send(as_bytes(request.bytes), [this, awaited = &awaited_.back()](Result<Answer> result) {
-    take(*awaited, std::move(result));
-  });
-  return true;
-}
-
-void ReplyPrinter::take(Awaited& awaited, Result<Answer> result) {
-  const Lock lock(mutex_);
-  CHECK(!awaited.result, awaited.place);
-  if (!result) {
-    const ErrorCode code = result.error().code();
-    stopped_ = stopped_ || (code != ErrorCode::kRefused && code != ErrorCode::kTooLarge);
-  }
-  awaited.result = std::move(result);
-  for (; !awaited_.empty() && awaited_.front().result; awaited_.pop_front()) {
-    print(awaited_.front().place, *awaited_.front().result);
-    awaited_bytes_ -= awaited_.front().bytes;
-  }
-  if (awaited_.empty()) out_.flush();
-  changed_.notify_all();
-}
-
-void ReplyPrinter::follow(Client& client, const TypedRequest& request, SeenAnswer seen) {
-  bool has_answer = false;
-  const QueryWatch watch = client.watch_query(
-      as_bytes(request.bytes),
-      [&](const Result<Answer>& answer) {
-        const Lock lock(mutex_);
-        if (!answer && has_answer && answer.error().code() == ErrorCode::kBusy)
-          return say(answer.error().within("still watching").text());
-        has_answer = true;
-        print(request.place, answer);
-        out_.flush();
-        changed_.notify_all();
-      },
-      seen);
-  Lock lock(mutex_);
-  changed_.wait(lock, [this] { return failed_ || out_.closed(); });
-}
-
-void ReplyPrinter::fail_behind(const Error& why) {
-  const Lock lock = wait_for_all();
-  print("", fail(why));
-}
-
-void ReplyPrinter::say(std::string_view line) {
-  const Lock lock(mutex_);
-  out_.flush();
-  problems_.write(fmt::format("varve: {}\n", escaped(line)));
-  problems_.flush();
-}
-
-int ReplyPrinter::finish() {
-  const Lock lock = wait_for_all();
-  const Result<void> printed = out_.finish();
-  if (!printed) say(printed.error().text());
-  return failed_ || !printed || out_.closed() ? kExitFailed : kExitFine;
-}
-
-ReplyPrinter::Lock ReplyPrinter::wait_for_all() {
-  Lock lock(mutex_);
-  changed_.wait(lock, [this] { return awaited_.empty(); });
-  return lock;
-}
-
-void ReplyPrinter::print(const std::string& place, const Result<Answer>& done) {
-  if (json_) print_json(done);
-  if (!done) {
-    failed_ = true;
-    say(place.empty() ? done.error().text() : done.error().within(place).text());
-  } else if (!json_) {
-    const Reply& reply = done->reply;
-    JsonWriter fields;
-    const std::string data = print_fields(reply, fields) ? fields.whole() : escaped(reply.data);
-    out_.write(fmt::format("txid {} code {}{}{}\n", done->txid.value, reply.code,
-                           data.empty() ? "" : " ", data));
-  }
-}
-
-void ReplyPrinter::print_json(const Result<Answer>& done) {
-  JsonWriter json(out_);
-  json.begin_object();
-  if (done) {
-    json.field("txid", done->txid.value);
-    json.field("code", done->reply.code);
-    write_reply_data(done->reply, json);
-    if (JsonWriter fields; print_fields(done->reply, fields)) json.key("answer"), json.copy(fields);
-  } else {
-    json.field("error", to_string(done.error().code()));
-    json.field("text", done.error().text());
-  }
-  json.end_object();
-  json.end_line();
-}
 
 constexpr char kSubmitFooter[] = R"(
 A transaction is the field "transaction" of a line of `varve log cat --json`. They take effect
@@ -258,38 +75,6 @@ struct RequestOptions {
     return {noun, hex ? RequestForm::kHex : RequestForm::kJson, limit};
   }
 };
-
-Task<Result<SegmentStart>> read_start_of_segment(LogWalk& walk, std::size_t index) {
-  walk.seek(walk.segments()[index].header.first());
-  CO_ASSIGN_OR_RETURN(const std::optional<FrameView> frame, co_await walk.next());
-  if (!frame) co_return fail(ErrorCode::kNotFound, "the newest segment is still empty");
-  TransactionCursor record = frame->transactions();
-  if (frame->header->frame_kind() != FrameKind::kSegmentStart || !record.next())
-    co_return fail(ErrorCode::kDamaged, "the newest segment does not begin with its schema");
-  co_return decode_segment_start(record.bytes());
-}
-
-Task<Result<bool>> has_data_ahead(LogWalk& walk) {
-  while (true) {
-    CO_ASSIGN_OR_RETURN(const std::optional<FrameView> frame, co_await walk.next());
-    if (!frame) co_return false;
-    if (frame->header->frame_kind() == FrameKind::kData) co_return true;
-  }
-}
-
-// That of the program's newest segment. A command that has fenced or closed the journal knew no
-// schema, and has written no data.
-Task<Result<void>> read_log_schema(Seams seams, std::string journal, RequestReader& reader) {
-  CO_ASSIGN_OR_RETURN(kj::Own<LogWalk> walk, co_await LogWalk::open(seams, journal));
-  for (std::size_t index = walk->segments().size() - 1;; --index) {
-    CO_ASSIGN_OR_RETURN(const SegmentStart start, co_await read_start_of_segment(*walk, index));
-    bool is_of_program = !start.schema.empty() || index == 0;
-    if (!is_of_program) {
-      CO_ASSIGN_OR_RETURN(is_of_program, co_await has_data_ahead(*walk));
-    }
-    if (is_of_program) co_return reader.use_schema(start.schema, start.transaction_type);
-  }
-}
 
 // A program that has just started may not have written its first segment yet.
 Task<void> learn_log_schema(JournalConsole& console, const RequestOptions& options, bool may_wait,
