@@ -5,23 +5,56 @@
 // Errors:  until follow() has succeeded, all that needs the replica fails with kBusy.
 #pragma once
 
+#include <kj/memory.h>
+
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "base/real/loop_thread.h"
 #include "hadoop/native/java_parts.h"
-#include "hadoop/native/quorum_watch.h"
 #include "hadoop/native/reign_gate.h"
 #include "hadoop/native/reign_watch.h"
 #include "hadoop/native/store_calls.h"
 #include "hadoop/native/yarn_settings.h"
+#include "journal/journal_url.h"
+#include "journal/kinds/replica_survey.h"
 #include "library/rm/rm_state.h"
 
 namespace varve::hadoop {
+
+struct QuorumGauges {
+  bool node_votes = false;  // the node of that name is a voter, and is certain of its log
+  std::uint64_t voters = 0;
+  std::uint64_t sound_voters = 0;
+  std::int64_t survivable_failures = 0;  // -1: nothing can be committed now
+};
+
+// What the nodes of a quorum say of its copies, for the metrics of a ResourceManager.
+//
+// Owns:    a thread, and a connection to each node.
+// Threads: any.
+class QuorumWatch {
+ public:
+  static Result<std::unique_ptr<QuorumWatch>> start(const JournalUrl& url, const TlsFiles& tls);
+  explicit QuorumWatch(std::unique_ptr<LoopThread> loop) : loop_(std::move(loop)) {}
+  ~QuorumWatch();
+  KJ_DISALLOW_COPY(QuorumWatch);
+
+  Result<QuorumGauges> gauges(const std::string& node);
+
+  // Sets the journal's lease, if it has another one. kBusy: the nodes know of no leader yet.
+  Result<void> keep_lease(std::chrono::milliseconds lease);
+
+ private:
+  const std::unique_ptr<LoopThread> loop_;
+  kj::Own<ReplicaSurvey> survey_;  // the loop's
+};
 
 class YarnJournal {
  public:

@@ -2,7 +2,10 @@
 
 #include <dlfcn.h>
 #include <fmt/format.h>
+#include <kj/async.h>
+#include <kj/exception.h>
 #include <openssl/crypto.h>
+#include <pthread.h>
 
 #include <chrono>
 #include <utility>
@@ -16,7 +19,8 @@
 
 namespace varve::java {
 namespace {
-
+constexpr std::chrono::milliseconds kPulseInterval(100);
+constexpr std::chrono::milliseconds kLongStop(500);
 // A start that fails waits for the listener, so the listener must not wait for it for ever.
 constexpr std::chrono::seconds kRestOfStartMax(5);
 
@@ -30,6 +34,72 @@ void keep_openssl_at_exit(const std::string& back_end) {
 }
 
 }  // namespace
+
+void tell_answer(EventQueue& events, std::uint64_t operation, TxId txid, const Reply& reply) {
+  if (!events.answered(operation, txid, reply)) return;
+  const auto has_no_loop = kj::runCatchingExceptions(
+      [&] { kj::evalLater([&events] { events.wake(); }).detach([](kj::Exception&&) {}); });
+  if (has_no_loop != nullptr) events.wake();
+}
+
+bool SubmissionLine::submit(Place place, const Attempt& attempt) {
+  const std::lock_guard lock(mutex_);
+  if (break_ && place.heard < break_->number) {
+    events_.failed(place.number, break_->why);
+    return true;
+  }
+  if (break_ && !break_->first_passed) break_->first_passed = place.number;
+  return attempt(
+      [this, number = place.number](const Result<Committed>& done) { complete(number, done); });
+}
+
+void SubmissionLine::complete(std::uint64_t number, const Result<Committed>& done) {
+  if (done) return tell_answer(events_, number, done->txid, done->reply);
+  const ErrorCode code = done.error().code();
+  const std::lock_guard lock(mutex_);
+  const bool is_news = !break_ || (break_->first_passed && number >= *break_->first_passed);
+  if (is_news && !concerns_one(code)) {
+    const Error why(code == ErrorCode::kOutcomeUnknown ? ErrorCode::kBusy : code,
+                    "not submitted, because one before it has failed: " + done.error().text());
+    break_ = Break{number, why, std::nullopt};
+  }
+  events_.failed(number, done.error());
+}
+
+Pulse::Pulse(Replica& replica, const JavaObject& peer, EventQueue& events)
+    : thread_([&] { run(replica, peer, events); }) {}
+
+Pulse::~Pulse() {
+  {
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
+  }
+  ended_.notify_one();
+  thread_.join();
+}
+
+void Pulse::run(Replica& replica, const JavaObject& peer, EventQueue& events) {
+  ::pthread_setname_np(::pthread_self(), "varve-pulse");
+  const JavaMethod pulse{"pulse", "()V"};
+  while (rest()) {
+    const auto began = std::chrono::steady_clock::now();
+    replica.inspect([&] { (void)JavaCall(peer).invoke(pulse); });
+    const auto took =
+        std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+    if (took < kLongStop) continue;
+    events.log(LogLevel::kWarning,
+               fmt::format("the state machine was out of reach for {} ms: the JVM has paused, one "
+                           "of its methods is slow, or it has loaded an image. A leader loses its "
+                           "role when that takes longer than the election timeout",
+                           took.count()));
+  }
+}
+
+// False: the pulse ends.
+bool Pulse::rest() {
+  std::unique_lock lock(mutex_);
+  return !ended_.wait_for(lock, kPulseInterval, [this] { return ending_; });
+}
 
 Result<void> Session::start_replica(std::string_view options, SharedObject callbacks,
                                     std::unique_ptr<JavaMachine> machine) {

@@ -13,17 +13,75 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "java/native/event_queue.h"
 #include "java/native/java_call.h"
 #include "java/native/java_machine.h"
-#include "java/native/pulse.h"
-#include "java/native/submission_line.h"
 #include "varve/client.h"
+#include "varve/engine.h"
+#include "varve/replica.h"
 #include "varve/service.h"
 
 namespace varve::java {
+
+// From a completion. The reader wakes when the loop has called all completions that are due.
+void tell_answer(EventQueue& events, std::uint64_t operation, TxId txid, const Reply& reply);
+
+// Keeps Engine::submit()'s promise of no holes on the way to Java. The engine accepts again when
+// the completion of a refused transaction has returned. Java hears of it only later, through the
+// event queue. So the line refuses each transaction whose submitter could not know.
+//
+// Threads:   any. Session.java submits one transaction at a time, with rising numbers.
+// Invariant: each transaction that submit() takes gets one event.
+class SubmissionLine {
+ public:
+  struct Place {
+    std::uint64_t number;  // of this transaction
+    std::uint64_t heard;   // the submitter knows of each failure up to this number
+  };
+  // Like Engine::try_submit(). It must not wait for a completion.
+  using Attempt = std::function<bool(Engine::Completion)>;
+
+  explicit SubmissionLine(EventQueue& events) : events_(events) {}
+
+  // False: the queue is full, and nothing has happened.
+  bool submit(Place place, const Attempt& attempt);
+
+ private:
+  struct Break {
+    std::uint64_t number;
+    Error why;
+    std::optional<std::uint64_t> first_passed;  // by a submitter that knew of this break
+  };
+  void complete(std::uint64_t number, const Result<Committed>& done);
+
+  EventQueue& events_;
+  // A failing completion waits here for an attempt under way, which the engine then still refuses.
+  // An attempt may call its own completion.
+  std::recursive_mutex mutex_;
+  std::optional<Break> break_;  // the newest one
+};
+
+// Lets a replica's loop enter the JVM ten times a second. So an idle replica stands still when its
+// JVM does, like a busy one, and another replica takes over after a lease. A long stop is logged.
+class Pulse {
+ public:
+  // All three must outlive it.
+  Pulse(Replica& replica, const JavaObject& peer, EventQueue& events);
+  ~Pulse();
+  Pulse(const Pulse&) = delete;
+
+ private:
+  void run(Replica& replica, const JavaObject& peer, EventQueue& events);
+  bool rest();
+
+  std::mutex mutex_;
+  std::condition_variable ended_;
+  bool ending_ = false;
+  std::thread thread_;  // last: it uses the others
+};
 
 class Session {
  public:

@@ -3,16 +3,116 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/check.h"
 #include "base/result.h"
-#include "journal/backup/backup_directory.h"
+#include "base/seams.h"
+#include "base/task.h"
+#include "base/uuid.h"
+#include "editlog/log/local_log.h"
+#include "journal/admin/journal_source.h"
 #include "journal/backup/backup_mend.h"
+#include "journal/backup/copy/history_copy.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/log_membership.h"
+#include "journal/stored/backup_note.h"
+#include "journal/stored/stored_layout.h"
 #include "journal/view/stored_view.h"
 #include "store/store_address.h"
+#include "store/store_fitness.h"
 
 namespace varve {
 namespace {
+
+constexpr const char* kOldLogFolder = "journal";
+constexpr LocalLogOptions kOldLogOptions{.segment_bytes = 256U << 10, .disk_reserve_bytes = 0};
+
+bool belongs_to_backup(std::string_view name) {
+  constexpr std::array<std::string_view, 10> kNames = {
+      kVersionObject, kBackupNoteObject, kTailFolder,  kSegmentsFolder,  kStoredImagesFolder,
+      kPartsFolder,   "probe",           "lost+found", kRetentionFolder, "damaged"};
+  return name.starts_with('.') || std::ranges::count(kNames, name) > 0;
+}
+
+Error unfit_directory(const std::string& path, const std::string& why) {
+  return {ErrorCode::kExists, fmt::format("{} {}; name another directory", path, why)};
+}
+
+// The new objects continue this log, so the log must be of the journal's history (B1).
+Task<Result<void>> check_old_log(LocalLog& log, std::string path, JournalSource& source) {
+  if (names_own_disk(log) || log.promised().value > 0)
+    co_return fail(unfit_directory(path, "is a journal, not a backup"));
+  if (log.namespace_id() != source.namespace_id() || log.lineage() != source.lineage())
+    co_return fail(unfit_directory(
+        path, fmt::format("is a backup of namespace {}, lineage {}, and the journal is of "
+                          "namespace {}, lineage {}",
+                          to_hex(log.namespace_id()), log.lineage(), to_hex(source.namespace_id()),
+                          source.lineage())));
+  const LogPosition end = log.end();
+  log.set_committed(end);
+  CO_TRY(co_await check_copy(source, as_copied_log(log, path)));
+  if (end.txid < source.start().position.txid || end.txid >= source.end().txid) co_return ok();
+  const Result<void> held = co_await check_in_source(source, end);
+  if (!held) co_return fail(held.error().within("adding to " + path));
+  co_return ok();
+}
+
+Task<Result<void>> check_old_backup(Seams seams, std::string path, JournalSource& source) {
+  CO_ASSIGN_OR_RETURN(auto folder, co_await seams.disk.open_directory(path + "/" + kOldLogFolder));
+  CO_ASSIGN_OR_RETURN(const bool is_formatted, co_await LocalLog::is_formatted(*folder));
+  if (!is_formatted) co_return fail(unfit_directory(path, "is neither empty nor a backup"));
+  CO_ASSIGN_OR_RETURN(auto log, co_await LocalLog::open(seams, kj::mv(folder), kOldLogOptions));
+  const Result<void> fits = co_await check_old_log(*log, path, source);
+  const Result<void> closed = co_await log->close();
+  co_return fits ? closed : fits;
+}
+
+Task<Result<void>> rename_folder(Disk& disk, std::string path, std::string from, std::string to) {
+  CO_ASSIGN_OR_RETURN(auto directory, co_await disk.open_directory(path));
+  CO_TRY(co_await directory->rename(from, to));
+  co_return co_await directory->sync();
+}
+
+// Makes a local directory ready to hold a backup.
+//
+// The directory may hold a backup in the old layout, with the folders "journal" and "images". Those
+// folders stay whole under other names, and a restore reads them together with the new objects
+// (R138 in docs/internals/backup-protocol.md). The caller creates the backup's VERSION between the
+// two functions, so that the directory is a backup of one layout or the other after any crash.
+// Durable: each rename, when its task resolves.
+//
+// Renames the old layout's images, whose folder the new layout needs. Returns true if the old
+// layout's log is still to be renamed.
+// Errors: kExists: `path` holds something other than a backup of `source`; those of check_copy().
+Task<Result<bool>> prepare_backup_directory(Seams seams, std::string path, JournalSource& source) {
+  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams.disk, path));
+  const auto has = [&names](const char* name) { return std::ranges::count(names, name) > 0; };
+  const bool is_store = is_store_directory(names);
+  if (!has(kOldLogFolder) || (is_store && !has(kEarlierImagesFolder))) {
+    const auto other = std::ranges::find_if_not(names, belongs_to_backup);
+    if (is_store || other == names.end()) co_return false;
+    co_return fail(unfit_directory(
+        path, fmt::format("holds \"{}\", so it is neither empty nor a backup", *other)));
+  }
+  CO_TRY(co_await check_old_backup(seams, path, source));
+  // If the mount cannot take the new layout, the old backup must stay as it is.
+  StoreFitness fitness(seams, directory_address(path));
+  CO_TRY(co_await fitness.require());
+  if (!is_store && has(kStoredImagesFolder))
+    CO_TRY(co_await rename_folder(seams.disk, path, kStoredImagesFolder, kEarlierImagesFolder));
+  // Also without images, because is_store_directory() knows the directory by this folder.
+  CO_TRY(co_await seams.disk.create_directory(path + "/" + kEarlierImagesFolder));
+  co_return true;
+}
+
+// Renames the old layout's log, so that nobody takes that log for the newest state.
+Task<Result<void>> rename_earlier_log(Disk& disk, std::string path) {
+  return rename_folder(disk, std::move(path), kOldLogFolder, kEarlierLogFolder);
+}
 
 // True if `name` is a purge mark of this log. The mark may be above the log's start: a purge that
 // finds its segments gone has already created the mark, but does not move the start.
@@ -39,6 +139,67 @@ Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
 }
 
 }  // namespace
+
+Task<Result<void>> BackupRound::run() {
+  CO_TRY(co_await check_copy(source_, backup_.log()));
+  CO_TRY(co_await backup_.begin());
+  CO_TRY(co_await secure_start());
+  CO_TRY(co_await copy_frames(source_, backup_.log(), source_.end().txid, watcher_));
+  CO_TRY(co_await backup_.audit(*this));
+  // A journal that has moved gets its new transactions elsewhere, so the backup is not current
+  // (B11).
+  if (const std::optional<Error> gone = source_.departure())
+    co_return fail(ErrorCode::kRefused, gone->within("the backup needs the new address").text());
+  co_return ok();
+}
+
+// The log of a backup begins at txid 1, or at or below one of its images (B2).
+Task<Result<void>> BackupRound::secure_start() {
+  const CopiedLog log = backup_.log();
+  const LogStart start = source_.start();
+  const bool gap = log.end.txid < start.position.txid;
+  const TxId needed = gap ? start.position.txid : log.start;
+  if (needed == TxId()) co_return ok();
+  CO_ASSIGN_OR_RETURN(const bool has_image, co_await backup_.has_image_from(needed, gap));
+  if (!has_image) {
+    if (!gap) CO_TRY(co_await check_in_source(source_, log.end));
+    const Result<void> copied = co_await copy_image(needed, true);
+    if (!copied && !gap) backup_.on_image_lost();
+    if (!copied) co_return fail(needs_image(copied.error(), needed));
+  }
+  if (!gap) co_return ok();
+  const std::string text = fmt::format(
+      "txids {} to {} were purged before a backup took them: the log of {} begins anew after them",
+      log.end.txid.next().value, needed.value, log.address);
+  co_return co_await backup_.restart(start, text);
+}
+
+Task<Result<void>> BackupRound::add_new_image() {
+  return copy_image(backup_.newest_image().next(), false);
+}
+
+// A backup takes only an image whose bytes are good, and whose frame is in the journal's log (B3).
+Task<Result<void>> BackupRound::copy_image(TxId least, bool is_needed) {
+  ImageSearch search = images_;
+  search.least = least;
+  search.is_needed = is_needed;
+  const Result<SourceImage> image = co_await newest_good_image(seams_, source_, search);
+  if (image) co_return co_await store_image(*image);
+  if (is_needed || image.error().code() != ErrorCode::kNotFound ||
+      image.error().cause() == ErrorCause::kPurged)
+    co_return fail(image.error());
+  co_return ok();
+}
+
+Task<Result<void>> BackupRound::store_image(const SourceImage& image) {
+  const std::string what =
+      fmt::format("the image of txid {} from {}", image.position().txid.value, image.file->path());
+  watcher_.progress("copying " + what);
+  const Result<void> added = co_await backup_.add_image(image);
+  if (!added) co_return fail(added.error().within("copying " + what));
+  watcher_.step("copied " + what);
+  co_return ok();
+}
 
 Task<Result<void>> StoredBackup::open(JournalSource& source) {
   const CopiedHistory history = history_of(source);

@@ -2,14 +2,51 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
+#include <optional>
+#include <string>
 #include <utility>
 
+#include "base/bytes.h"
+#include "base/host_port.h"
 #include "base/kj_error.h"
+#include "base/known_addresses.h"
 #include "base/result.h"
-#include "journal/node/member_names.h"
+#include "editlog/format/control.h"
 #include "journal/wire/address_file.h"
 
 namespace varve {
+namespace {
+
+constexpr std::chrono::nanoseconds kMemberNamesInterval = std::chrono::seconds(1);
+
+void prepare_names(KnownAddresses& known, const std::string& encoded_configuration) {
+  const Result<Configuration> configuration = decode_configuration(as_bytes(encoded_configuration));
+  if (!configuration) return;
+  for (const Member& member : configuration->members) {
+    const std::optional<HostPort> address = parse_host_port(member.address);
+    if (address && !address->is_ip_address() && !address->is_loopback())
+      known.prepare(address->host);
+  }
+}
+
+// Resolves the host names of the other members ahead of time. A node connects to another member
+// only when the node lacks data, which mostly happens after a failure. By then the name server may
+// have failed too.
+// Bounds:  at most one look-up per second for each name that has no address yet.
+//
+// Runs until the task is dropped. `journals` must outlive the task.
+Task<void> keep_knowing_members(Seams seams, HostedJournals& journals) {
+  KnownAddresses* known = KnownAddresses::of(seams.network);
+  if (known == nullptr) co_return;
+  while (true) {
+    for (auto& [name, journal] : journals.all())
+      prepare_names(*known, journal.copy().log()->configuration().bytes);
+    co_await seams.clock.after(kMemberNamesInterval);
+  }
+}
+
+}  // namespace
 
 JournalNode::JournalNode(Seams seams, NodeOptions options, kj::Own<Directory> root,
                          kj::Own<DirectoryLock> lock)

@@ -11,6 +11,7 @@
 //            counting, all below with them.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -30,15 +31,108 @@
 #include "journal/lease_setting.h"
 #include "journal/quorum/ballot_keeper.h"
 #include "journal/quorum/commit_notice.h"
-#include "journal/quorum/commit_watch.h"
 #include "journal/quorum/configuration_changes.h"
-#include "journal/quorum/frame_pace.h"
 #include "journal/quorum/framed_segments.h"
 #include "journal/quorum/quorum_members.h"
 #include "journal/quorum/won_reign.h"
 #include "journal/roll_policy.h"
+#include "varve/types.h"
 
 namespace varve {
+
+// Decides how soon a partial frame may follow the frames in flight. On a link with a round trip of
+// 1 ms or more, the frame follows after a sixteenth of the round trip. On a shorter link it waits
+// until the frames in flight are committed (R77). A plain value.
+//
+// A commit waits for the network and for the disks. While the disks are busy, it is better to keep
+// filling the next frame. While frames travel, the nodes are idle and could take another frame.
+class FramePace {
+ public:
+  // `time`: the round trip of a heartbeat to a majority, which includes no disk write.
+  void note_round_trip(std::chrono::nanoseconds time) {
+    shortest_ = std::min(shortest_, time);
+    if (++samples_ < span_) return;
+    round_trip_ = std::min(shortest_before_, shortest_);
+    shortest_before_ = shortest_;
+    shortest_ = kUnknown;
+    samples_ = 0;
+    span_ = kSpan;
+  }
+
+  // The minimum time between a frame and the next partial one. nullopt: the nodes are near, and a
+  // partial frame waits until the frames in flight are committed.
+  std::optional<std::chrono::nanoseconds> gap() const {
+    const std::chrono::nanoseconds round_trip = std::min(round_trip_, shortest_);
+    if (round_trip < kFarMin) return std::nullopt;
+    return std::max(round_trip / kFramesInRoundTrip, kGapMin);
+  }
+
+ private:
+  static constexpr std::chrono::nanoseconds kUnknown = std::chrono::nanoseconds::max();
+  static constexpr std::chrono::nanoseconds kFarMin = std::chrono::milliseconds(1);
+  static constexpr std::chrono::nanoseconds kGapMin = std::chrono::microseconds(500);
+  static constexpr int kFramesInRoundTrip = 16;
+  // The number of samples in a span. Busy machines lengthen most round trips, so the shortest
+  // sample of the last two spans counts.
+  static constexpr unsigned kSpan = 16;
+  static constexpr unsigned kFirstSpan = 4;
+
+  unsigned span_ = kFirstSpan;
+  unsigned samples_ = 0;                          // in this span
+  std::chrono::nanoseconds shortest_ = kUnknown;  // in this span
+  std::chrono::nanoseconds shortest_before_ = kUnknown;
+  std::chrono::nanoseconds round_trip_{0};  // as of the end of the last span
+};
+
+// Measures how long a writer's frames wait for their commit. The writer calls look() regularly with
+// its oldest uncommitted frame. The watch adds up the waiting time of that frame, and of all frames
+// in spans of two seconds. A plain value.
+//
+// Times: sums of the steps passed to look(), so the time of a suspended process does not count.
+class CommitWatch {
+ public:
+  void note_commit(std::uint64_t frame_bytes) {
+    ++span_.frames;
+    span_.bytes += frame_bytes;
+  }
+  // `oldest`: the end of the oldest frame that is not committed; 0: there is none.
+  void look(std::chrono::nanoseconds step, TxId oldest) {
+    const bool waits = oldest.value > 0;
+    waited_ = waits && oldest == awaited_ ? waited_ + step : std::chrono::nanoseconds(0);
+    awaited_ = oldest;
+    span_.time += step;
+    if (waits) span_.waiting += step;
+    if (span_.time < kSpan) return;
+    last_ = span_;
+    span_ = Span();
+  }
+
+  TxId awaited() const { return awaited_; }
+  // How long the frame awaited() has been waiting.
+  std::chrono::nanoseconds waited() const { return waited_; }
+  // The mean wait per frame in the last complete span. 0 if the writer committed kBusyBytes or more
+  // in that span: then its own frames may fill the link, and a long wait proves no fault.
+  std::chrono::nanoseconds usual_wait() const {
+    if (last_.bytes >= kBusyBytes) return std::chrono::nanoseconds(0);
+    return last_.waiting / std::max<std::int64_t>(last_.frames, 1);
+  }
+
+ private:
+  static constexpr std::chrono::nanoseconds kSpan = std::chrono::seconds(2);
+  static constexpr std::uint64_t kBusyBytes = 1u << 20;
+
+  struct Span {
+    std::chrono::nanoseconds time{0};
+    std::chrono::nanoseconds waiting{0};
+    std::int64_t frames = 0;
+    std::uint64_t bytes = 0;
+  };
+
+  TxId awaited_;
+  std::chrono::nanoseconds waited_{0};
+  Span span_;
+  Span last_;
+};
 
 struct QuorumWriterOptions {
   ReplicationOptions replication;

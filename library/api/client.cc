@@ -12,6 +12,7 @@
 #include "library/api/options.h"
 #include "library/api/replica_start.h"
 #include "library/config/option_table.h"
+#include "library/config/profile.h"
 
 namespace varve {
 
@@ -48,6 +49,26 @@ Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
                             options.journal));
   }
   return open_connected_client(std::move(options), std::move(url));
+}
+
+Result<ClientOptions> ClientOptions::read(const std::string& profile) {
+  // The path is made absolute because the certificates are reloaded later, when the process may
+  // have changed its working directory.
+  std::error_code failed;
+  const std::filesystem::path path = std::filesystem::absolute(profile, failed);
+  if (failed) return fail(os_error(failed.value(), "finding the profile " + escaped(profile)));
+  ASSIGN_OR_RETURN(Profile found, read_profile(path));
+  ClientOptions options;
+  options.journal = std::move(found.journal);
+  options.tls = std::move(found.tls);
+  return options;
+}
+
+Result<std::unique_ptr<Client>> Client::from_profile(const std::string& profile) {
+  ASSIGN_OR_RETURN(ClientOptions options, ClientOptions::read(profile));
+  auto client = open(std::move(options));
+  if (!client) return fail(client.error().within("the profile " + escaped(profile)));
+  return client;
 }
 
 }  // namespace varve

@@ -2,7 +2,12 @@
 #include "library/api/loop_replica.h"
 
 #include <fmt/format.h>
+#include <pthread.h>
 
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -11,15 +16,47 @@
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/api/apply_watchdog.h"
 #include "library/api/backup_thread.h"
 #include "library/api/host_meter.h"
 #include "library/api/memory_journal.h"
 #include "library/api/query_threads.h"
 #include "library/api/reign_door.h"
+#include "library/state/apply_scope.h"
+#include "varve/error.h"
+#include "varve/log_sink.h"
+#include "varve/state_machine.h"
 
 namespace varve {
 namespace {
+
+constexpr std::chrono::seconds kApplyHangTime{3};
+
+void watch_apply(const std::stop_token& stop, const StateMachine& machine, const LogSink& log) {
+  ::pthread_setname_np(::pthread_self(), "varve-watchdog");
+  std::mutex mutex;
+  std::condition_variable_any never;
+  std::unique_lock lock(mutex);
+  TxId seen;
+  TxId logged;
+  while (!never.wait_for(lock, stop, kApplyHangTime, [&stop] { return stop.stop_requested(); })) {
+    const TxId now = ApplyScope::txid_of(machine);
+    if (std::exchange(seen, now) == now && now != TxId() && std::exchange(logged, now) != now)
+      log(LogLevel::kWarning,
+          fmt::format("apply() has not returned from transaction {} for {} s; if it hangs, see "
+                      "docs/operating/failures.md",
+                      now.value, kApplyHangTime.count()));
+  }
+}
+
+// Logs the txid at which apply() hangs. The loop cannot do that, so this has a thread of its own.
+//
+// The machine must outlive the thread. `log` must allow a second thread.
+Result<std::jthread> start_apply_watchdog(const StateMachine& machine, LogSink log) {
+  std::jthread thread;
+  TRY(start_thread(
+      [&] { thread = std::jthread(watch_apply, std::cref(machine), std::move(log)); }));
+  return thread;
+}
 
 constexpr const char* kLoopName = "varve-loop";
 constexpr std::chrono::milliseconds kCancelLookInterval{50};

@@ -1,5 +1,5 @@
 // Notes which keys a query reads. So a watch runs again only when its records change
-// (changed_keys.h). It also fails a query that reads the live state.
+// (frozen_table.cc). It also fails a query that reads the live state.
 #pragma once
 
 #include <atomic>

@@ -1,21 +1,53 @@
+#include <fmt/format.h>
+
 #include <functional>
 #include <iostream>
 #include <memory>
 
 #include "base/real/host_name.h"
+#include "base/task.h"
 #include "journal/admin/member_change.h"
+#include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
-#include "tools/admin/check_command.h"
+#include "store/store_address.h"
 #include "tools/admin/close_command.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/election_timeout_option.h"
+#include "tools/view/journal_console.h"
 #include "tools/view/journal_run.h"
 #include "tools/view/time_range.h"
 #include "tools/view/view_command.h"
+#include "varve/store_check.h"
 
 namespace varve {
-
 namespace {
+
+void check_and_print(JournalConsole& console, const StoreAddress& address) {
+  console.step("checking " + to_string(address));
+  for (const StoreCheck& check : check_store(to_string(address))) {
+    if (check.result)
+      console.step("ok: " + check.rule);
+    else if (check.result.error().code() == ErrorCode::kRefused)
+      console.problem(check.result.error().within(fmt::format("not true: \"{}\"", check.rule)));
+    else
+      console.problem(check.result.error());
+  }
+}
+
+// `varve journal check`: tests whether a store keeps the rules that a journal needs.
+Task<void> journal_check(JournalConsole& console) {
+  const auto address = parse_archived_store_address(console.asked().journal);
+  if (!address) {
+    const Result<JournalUrl> journal = parse_journal_url(console.asked().journal);
+    if (journal && (kind_of(*journal).traits().has_nodes || kind_of(*journal).traits().has_files))
+      console.problem("this command tests a store; `varve doctor` checks this kind of journal");
+    else
+      console.problem(address.error());
+    co_return;
+  }
+  check_and_print(console, address->store);
+  if (const auto& archive = address->archive) check_and_print(console, *archive);
+}
 
 using JournalWork = std::function<Task<void>(JournalConsole&)>;
 using SharedOptions = std::shared_ptr<JournalOptions>;

@@ -3,12 +3,14 @@
 #include <expat.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <kj/encoding.h>
 #include <kj/io.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <deque>
 #include <new>
 #include <string>
@@ -19,12 +21,58 @@
 #include "base/os_error.h"
 #include "base/real/eintr.h"
 #include "base/result.h"
+#include "base/text_parts.h"
 #include "tools/view/entry_parser.h"
 #include "tools/view/json_entries.h"
-#include "tools/view/line_entries.h"
 
 namespace varve {
 namespace {
+
+// Splits a text into lines, piece by piece. Each line is an entry, also an empty one. Its text has
+// no LF and no CR LF at its end.
+class LineEntries final : public EntryParser {
+ public:
+  // Adds each whole line to `ready`, which outlives it.
+  LineEntries(std::deque<NumberedEntry>& ready, EntryLimit limit) : ready_(ready), limit_(limit) {}
+
+  Result<void> take(std::string_view piece) override;
+
+ private:
+  Result<void> take_all(std::string_view piece);
+  Result<void> finish_line();
+
+  std::deque<NumberedEntry>& ready_;
+  const EntryLimit limit_;
+  std::uint64_t line_ = 1;
+  std::string text_;
+};
+
+Result<void> LineEntries::take(std::string_view piece) {
+  const Result<void> taken = piece.empty() && !text_.empty() ? finish_line() : take_all(piece);
+  if (!taken) return fail(taken.error().within("line " + std::to_string(line_)));
+  return ok();
+}
+
+Result<void> LineEntries::take_all(std::string_view piece) {
+  while (!piece.empty()) {
+    const std::string_view part = piece.substr(0, piece.find('\n'));
+    TRY(limit_.check(text_.size() + part.size(), 0));
+    text_ += part;
+    if (part.size() == piece.size()) break;
+    TRY(finish_line());
+    piece.remove_prefix(part.size() + 1);
+  }
+  return ok();
+}
+
+Result<void> LineEntries::finish_line() {
+  if (text_.ends_with('\r')) text_.pop_back();
+  if (text_.find('\r') != std::string::npos)
+    return fail(ErrorCode::kInvalidArgument,
+                "there is a CR inside the line; end each line with LF or CR LF");
+  ready_.push_back({{.text = std::exchange(text_, {}), .shape = Shape::kText}, line_++});
+  return ok();
+}
 
 // Parses XML piece by piece, with Expat. Each child of the root is an entry. A document type is
 // refused, and with it all entities.
@@ -157,6 +205,53 @@ void XmlEntries::refuse(std::string mistake) {
 }
 
 }  // namespace
+
+Result<std::string> TextDecoder::take(std::string_view piece) {
+  held_ += piece;
+  if (form_ == Form::kUnknown) {
+    // The writer of a short line may wait for its answer.
+    const bool has_line = held_.find('\n', 1) != std::string::npos;
+    if (held_.size() < 4 && !piece.empty() && !has_line) return std::string();
+    TRY(choose_form());
+  }
+  if (is_utf16()) return take_utf16(piece.empty());
+  return std::exchange(held_, {});
+}
+
+Result<void> TextDecoder::choose_form() {
+  const auto take_mark = [this](std::string_view mark) {
+    has_mark_ = held_.starts_with(mark);
+    if (has_mark_) held_.erase(0, mark.size());
+    return has_mark_;
+  };
+  const auto is_zero = [this](std::size_t at) { return at < held_.size() && held_[at] == '\0'; };
+  if ((is_zero(0) && is_zero(1)) != (is_zero(2) && is_zero(3)))
+    return fail(ErrorCode::kInvalidArgument, "the text looks like UTF-32; save it as UTF-8");
+  if (take_mark("\xff\xfe") || (!is_zero(0) && is_zero(1))) {
+    form_ = Form::kLittleEndian;
+  } else if (take_mark("\xfe\xff") || (is_zero(0) && !is_zero(1))) {
+    form_ = Form::kBigEndian;
+  } else {
+    take_mark(kByteOrderMark);
+    form_ = Form::kBytes;
+  }
+  return ok();
+}
+
+Result<std::string> TextDecoder::take_utf16(bool is_end) {
+  const std::size_t high = form_ == Form::kBigEndian ? 0 : 1;
+  std::u16string units;
+  for (std::size_t at = 0; at + 1 < held_.size(); at += 2)
+    units += static_cast<char16_t>(static_cast<unsigned char>(held_[at + high]) << 8 |
+                                   static_cast<unsigned char>(held_[at + 1 - high]));
+  // The first half of a pair waits for the second.
+  if (!units.empty() && (units.back() & 0xfc00) == 0xd800) units.pop_back();
+  held_.erase(0, 2 * units.size());
+  const auto text = kj::decodeUtf16(kj::arrayPtr(std::as_const(units).data(), units.size()));
+  if (text.hadErrors || (is_end && !held_.empty()))
+    return fail(ErrorCode::kInvalidArgument, "the text is in UTF-16, and holds half a character");
+  return std::string(text.cStr(), text.size());
+}
 
 namespace {
 

@@ -43,7 +43,7 @@ final class Session {
     final long base;
     long lastNumber; // under the line's lock
     final Queue<Pending> submitted = new ConcurrentLinkedQueue<>();
-    final AtomicLong heard = new AtomicLong(); // see java/native/submission_line.h
+    final AtomicLong heard = new AtomicLong(); // see java/native/session.h
     long completed; // belongs to the thread of the events
 
     Line(long base) {
