@@ -9,8 +9,7 @@
 #include "base/result.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/api/connected_client.h"
-#include "library/api/options.h"
-#include "library/api/replica_start.h"
+#include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "library/config/profile.h"
 

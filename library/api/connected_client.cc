@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "journal/wire/oldest_peer.h"
 #include "library/api/client_loop.h"
-#include "library/api/replica_start.h"
+#include "library/config/option_checks.h"
 #include "library/submit/querier.h"
 #include "library/submit/replica_search.h"
 #include "library/submit/submitter.h"

@@ -24,6 +24,7 @@
 #include "library/api/hosted_node.h"
 #include "library/api/options.h"
 #include "library/api/replica_pages.h"
+#include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "varve/version.h"
 

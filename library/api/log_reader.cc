@@ -21,6 +21,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/purged_start.h"
 #include "library/api/options.h"
+#include "library/config/option_checks.h"
 
 namespace varve {
 namespace {

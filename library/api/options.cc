@@ -19,6 +19,7 @@
 #include "journal/member_addresses.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/writer_name.h"
+#include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "library/leader.h"
 
@@ -54,15 +55,6 @@ Result<void> check_arbiter(const Options& options) {
 }
 
 }  // namespace
-
-Result<void> check_tls(const char* option, const TlsFiles& files) {
-  if (!files.any() || files.complete()) return ok();
-  return fail(
-      ErrorCode::kInvalidArgument,
-      fmt::format(
-          "option {} names some of certificate, key and authorities; name all three, or none",
-          option));
-}
 
 Result<void> check_options(const Options& o) {
   TRY(check_tls("tls", o.tls));

@@ -21,12 +21,12 @@
 #include "journal/kinds/replica_survey.h"
 #include "library/api/options.h"
 #include "library/api/validation.h"
+#include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 
 namespace varve {
 namespace {
 
-constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
 constexpr std::chrono::milliseconds kStartPause{100};
 // The timeout for asking the nodes whether the journal is empty. A silent node delays the start by
 // this long.
@@ -124,20 +124,6 @@ Task<void> look_for_member_without_copy(Seams seams, const ReplicaParts& parts) 
 }
 
 }  // namespace
-
-Result<void> check_patience(const char* option, std::chrono::milliseconds patience) {
-  if (patience.count() >= 1 && patience <= kPatienceMax) return ok();
-  return fail(ErrorCode::kInvalidArgument, fmt::format("{} is {} ms, it must be in 1..{}", option,
-                                                       patience.count(), kPatienceMax.count()));
-}
-
-Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses) {
-  for (const std::string& address : addresses)
-    if (!parse_host_port(address))
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("{} has \"{}\"; each must be host:port", option, address));
-  return ok();
-}
 
 Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
                                    const JournalUrl& url) {

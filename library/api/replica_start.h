@@ -20,11 +20,9 @@
 
 namespace varve {
 
-// These three fail with kInvalidArgument, and name the option in the error.
+// Fails with kInvalidArgument, and names the option in the error.
 Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
                                    const JournalUrl& url);
-Result<void> check_patience(const char* option, std::chrono::milliseconds patience);
-Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses);
 
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles);
 
