@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "hadoop/native/java_parts.h"
-#include "library/api/callback_thread.h"
+#include "library/replica/callback_thread.h"
 #include "varve/replica.h"
 
 namespace varve::hadoop {

@@ -14,7 +14,7 @@
 #include "journal/admin/reign_transfer.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
-#include "library/api/options.h"
+#include "library/replica/options.h"
 #include "library/rm/documents.h"
 
 namespace varve::hadoop {

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "journal/kinds/replica_survey.h"
-#include "library/api/connected_client.h"
+#include "library/client/connected_client.h"
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "library/config/profile.h"

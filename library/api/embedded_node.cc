@@ -22,10 +22,10 @@
 #include "journal/node/journal_node.h"
 #include "journal/node/peer_roles.h"
 #include "library/api/hosted_node.h"
-#include "library/api/options.h"
-#include "library/api/replica_pages.h"
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"
+#include "library/http/replica_pages.h"
+#include "library/replica/options.h"
 #include "varve/version.h"
 
 namespace varve {

@@ -8,10 +8,10 @@
 #include "base/own_future.h"
 #include "base/real/real_clock.h"
 #include "base/result.h"
-#include "library/api/backup_thread.h"
 #include "library/api/loop_replica.h"
-#include "library/api/memory_journal.h"
-#include "library/submit/admission.h"
+#include "library/replica/backup_thread.h"
+#include "library/replica/memory_journal.h"
+#include "library/server/admission.h"
 
 namespace varve {
 

@@ -20,8 +20,8 @@
 #include "editlog/format/repeat_finder.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/purged_start.h"
-#include "library/api/options.h"
 #include "library/config/option_checks.h"
+#include "library/replica/options.h"
 
 namespace varve {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "library/api/loop_replica.h"
-#include "library/api/reign_door.h"
+#include "library/replica/reign_door.h"
 
 namespace varve {
 namespace {

@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "fsimage/section_plan.h"
-#include "library/api/validation.h"
 #include "library/records/map_set.h"
 #include "library/records/query_scope.h"
 #include "library/records/residue_scope.h"
@@ -20,6 +19,7 @@
 #include "library/state/program_state.h"
 #include "library/state/record_tap.h"
 #include "library/state/timer_set.h"
+#include "library/state/validation.h"
 
 namespace varve {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "library/submit/admission.h"
+#include "library/server/admission.h"
 
 namespace varve {
 namespace {

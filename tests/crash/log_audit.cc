@@ -7,7 +7,7 @@
 #include "base/digest.h"
 #include "fsimage/image_directory.h"
 #include "journal/local/local_journal.h"
-#include "library/api/options.h"
+#include "library/replica/options.h"
 #include "tests/crash/replica_process.h"
 
 namespace varve {

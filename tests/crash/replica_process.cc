@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "journal/local/local_journal.h"
-#include "library/api/options.h"
+#include "library/replica/options.h"
 #include "tests/library/lone_leader.h"
 
 namespace varve {

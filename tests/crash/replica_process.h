@@ -12,7 +12,7 @@
 #include <string>
 
 #include "base/tasks.h"
-#include "library/leader.h"
+#include "library/roles/leader.h"
 #include "library/state/submit_queue.h"
 #include "tests/crash/digest_ledger.h"
 #include "tests/crash/submission_record.h"

@@ -13,10 +13,10 @@
 
 #include "base/check.h"
 #include "base/digest.h"
+#include "library/client/querier.h"
+#include "library/client/submitter.h"
 #include "library/query/change_finder.h"
-#include "library/submit/querier.h"
-#include "library/submit/submit_session.h"
-#include "library/submit/submitter.h"
+#include "library/server/submit_session.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/exact_bytes.h"
 #include "tests/fuzz/reseal.h"

@@ -13,8 +13,8 @@
 
 #include "base/tasks.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/api/options.h"
-#include "library/serving_replica.h"
+#include "library/replica/options.h"
+#include "library/replica/serving_replica.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/books.h"
 #include "tests/support/sim_pages.h"

@@ -10,7 +10,7 @@
 
 #include "base/real/loop_thread.h"
 #include "base/start_thread.h"
-#include "library/api/query_threads.h"
+#include "library/replica/query_threads.h"
 #include "tests/library/jobs.h"
 #include "varve/client.h"
 #include "varve/replica.h"

@@ -1,5 +1,5 @@
 // Replicas that elect by themselves, by the rules of docs/internals/replica-protocol.md.
-#include "library/election.h"
+#include "library/roles/election.h"
 
 #include <algorithm>
 

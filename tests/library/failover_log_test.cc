@@ -1,5 +1,5 @@
 // What the nodes and the replicas log during an ordinary failover.
-#include "library/failover_log.h"
+#include "library/roles/failover_log.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "library/api/gauge_lines.h"
+#include "library/http/gauge_lines.h"
 
 #include <gtest/gtest.h>
 

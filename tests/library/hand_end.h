@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/bytes.h"
-#include "library/submit/submit_wire.h"
+#include "library/wire/submit_wire.h"
 #include "tests/support/sim/sim_world.h"
 
 namespace varve {

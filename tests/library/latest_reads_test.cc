@@ -1,5 +1,5 @@
 // The latest view under load, and on a journal that nobody writes to.
-#include "library/latest_reads.h"
+#include "library/roles/latest_reads.h"
 
 #include <gtest/gtest.h>
 

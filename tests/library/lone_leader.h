@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "library/leader.h"
+#include "library/roles/leader.h"
 
 namespace varve {
 

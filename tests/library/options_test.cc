@@ -1,4 +1,4 @@
-#include "library/api/options.h"
+#include "library/replica/options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

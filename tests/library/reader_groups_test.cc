@@ -1,4 +1,4 @@
-#include "library/api/reader_groups.h"
+#include "library/replica/reader_groups.h"
 
 #include <gtest/gtest.h>
 

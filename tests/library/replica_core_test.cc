@@ -1,5 +1,5 @@
 // Replicas that follow, lead, and follow again.
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "journal/health/health_findings.h"
-#include "library/health_watch.h"
+#include "library/roles/health_watch.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/sim_replica.h"
 #include "tests/support/sim_store.h"

@@ -1,10 +1,9 @@
-#include "library/leader.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "editlog/format/slots.h"
 #include "journal/shared/shared_journal.h"
+#include "library/roles/leader.h"
 #include "tests/library/sim_rm.h"
 
 namespace varve {

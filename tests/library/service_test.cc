@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/real/real_seams.h"
 #include "journal/health/health_output.h"
-#include "library/api/replica_pages.h"
+#include "library/http/replica_pages.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/page_client.h"
 #include "tests/support/temp_directory.h"

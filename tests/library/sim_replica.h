@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "base/tasks.h"
-#include "library/api/options.h"
-#include "library/api/replica_start.h"
+#include "library/replica/options.h"
+#include "library/replica/replica_start.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/sim/sim_world.h"
 

@@ -13,8 +13,8 @@
 
 #include "base/tasks.h"
 #include "journal/local/local_journal.h"
-#include "library/api/options.h"
-#include "library/leader.h"
+#include "library/replica/options.h"
+#include "library/roles/leader.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/library/lone_leader.h"
 #include "tests/support/sim/sim_world.h"

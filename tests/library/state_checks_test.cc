@@ -1,5 +1,5 @@
 // Images by standbys, and replicas whose memory is damaged (protocol R42).
-#include "library/state_checks.h"
+#include "library/roles/state_checks.h"
 
 #include "journal/node/lease/replica_table.h"
 #include "journal/wire/state_votes.h"

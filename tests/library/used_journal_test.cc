@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "journal/kinds/journal_kind.h"
-#include "library/api/replica_start.h"
+#include "library/replica/replica_start.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/sim/sim_world.h"

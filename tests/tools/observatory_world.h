@@ -8,7 +8,7 @@
 
 #include "base/tasks.h"
 #include "editlog/format/segment_names.h"
-#include "library/leader.h"
+#include "library/roles/leader.h"
 #include "tests/support/sim/sim_world.h"
 #include "tests/tools/night_log.h"
 #include "tests/tools/printed.h"

@@ -9,7 +9,7 @@
 #include "base/deadline.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "library/submit/submit_wire.h"
+#include "library/wire/submit_wire.h"
 
 namespace varve {
 namespace {

@@ -12,7 +12,7 @@
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/copies.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/image_files.h"

@@ -10,7 +10,7 @@
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/node/copy/journal_copy.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tools/view/journal_console.h"

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "journal/backup/restore/backup_reading.h"
 #include "journal/kinds/place.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/image_files.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tools/repair/backup.h"

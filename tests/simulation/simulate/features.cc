@@ -5,8 +5,8 @@
 
 #include "base/result.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/replica_core.h"
-#include "library/submit/submit_wire.h"
+#include "library/roles/replica_core.h"
+#include "library/wire/submit_wire.h"
 #include "tests/simulation/simulate/stage.h"
 
 namespace varve::sim {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "editlog/format/segment_names.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/health.h"
 #include "tests/simulation/simulate/image_files.h"

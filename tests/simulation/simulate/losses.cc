@@ -10,7 +10,7 @@
 
 #include "fsimage/image_names.h"
 #include "journal/open/used_journal.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tools/admin/commands.h"
 #include "tools/view/journal_console.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/program.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tools/admin/skip_command.h"

@@ -6,7 +6,7 @@
 
 #include "base/uuid.h"
 #include "journal/quorum/pair_rule.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/simulation/trace_line.h"
 #include "tests/support/nfs_mounts.h"

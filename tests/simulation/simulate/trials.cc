@@ -11,7 +11,7 @@
 #include "editlog/verify/log_verifier.h"
 #include "journal/node/copy/journal_copy.h"
 #include "journal/quorum/pair_rule.h"
-#include "library/replica_core.h"
+#include "library/roles/replica_core.h"
 #include "tests/library/accidents.h"
 #include "tests/simulation/lost_files.h"
 #include "tests/simulation/simulate/clock_trial.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "journal/health/judge.h"
-#include "library/api/replica_pages.h"
+#include "library/http/replica_pages.h"
 #include "tests/tools/journalnode/status_samples.h"
 #include "tools/admin/cluster_survey.h"
 #include "tools/admin/node_details.h"

@@ -1,0 +1,241 @@
+#include "library/roles/commit_pipeline.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+
+namespace varve {
+namespace {
+
+// A frame up to this size is written and synced on the loop itself when nothing else waits there:
+// the wake-up of a disk thread and back would cost as much as the sync.
+constexpr std::uint64_t kInlineBytesMax = 64U << 10;
+// Full frames handed to the writer ahead of the one being written, so that they are sealed while
+// the disk works.
+constexpr std::uint64_t kAheadBytesMax = 8U << 20;
+// A partial frame waits while this many frames are in flight. That happens only when the disks are
+// slow, or the nodes are away.
+constexpr std::uint64_t kFramesUnderWayMax = 64;
+
+// While the result is true, the batch's completions say that the leader may be deposed.
+std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
+  const auto doubt = std::make_shared<bool>(true);
+  for (UserCompletion& done : std::exchange(batch.completions, {}))
+    batch.completions.emplace_back([doubt, done = std::move(done)](const Result<Committed>& why) {
+      done(fail(*doubt ? Error(ErrorCode::kBusy,
+                               "not appended: another replica may lead by now; submit it again")
+                       : why.error()));
+    });
+  return doubt;
+}
+
+}  // namespace
+
+void CommitPipeline::begin(JournalWriter& writer) {
+  writer_ = &writer;
+  appends_.add(follow_own_records());
+}
+
+void CommitPipeline::stop(const Error& why) {
+  stopped_ = true;
+  queue_.close(why);
+  queue_.break_line(why);
+  tell_refused();
+}
+
+void CommitPipeline::report(Status& status) const {
+  status.frames = counters_.frames;
+  status.frame_transactions = counters_.frame_transactions;
+  status.frame_bytes = counters_.frame_bytes;
+}
+
+Task<void> CommitPipeline::follow_own_records() {
+  while (true) {
+    pass_own_records();
+    co_await writer_->when_own_record_commits();
+  }
+}
+
+// A quorum's writer frames records of its own, which have nothing to apply. When all frames of this
+// pipeline are applied, each later committed frame is such a record, so the state passes it (R76).
+void CommitPipeline::pass_own_records() {
+  if (!idle() || stopped_ || !state_.is_good()) return;
+  const LogPosition committed = writer_->committed();
+  if (committed.txid > state_.position().txid) state_.end_frame(committed);
+}
+
+// Takes each full frame. With `partial` it also takes a frame that is still filling, if the journal
+// would otherwise be idle.
+void CommitPipeline::take_frames(bool partial) {
+  if (pumping_) return;
+  pumping_ = true;
+  // Reads and failovers wait for all that is in the log, so it gets only what is soon applied
+  // (R119).
+  const std::size_t soon = state_.cost().soon_applied();
+  queue_.soon_applied.store(soon, std::memory_order_relaxed);
+  while ((in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) &&
+         (unapplied_ < soon || stopped_)) {
+    auto batch =
+        partial && partial_frame_may_go() ? queue_.take() : queue_.take_full(config_.ahead_bytes);
+    if (!batch) break;
+    append(std::move(*batch));
+  }
+  pumping_ = false;
+  tell_refused();
+}
+
+// On a long link, a partial frame goes without waiting for the frames in flight. Otherwise the
+// nodes would be idle for a round trip (R77).
+bool CommitPipeline::partial_frame_may_go() {
+  if (in_flight_ == 0) return true;
+  const std::optional<std::chrono::nanoseconds> gap = writer_->frame_gap();
+  if (!gap || in_flight_ >= kFramesUnderWayMax) return false;
+  const std::chrono::nanoseconds rest = framed_at_ + *gap - seams_.clock.now();
+  if (rest.count() <= 0) return true;
+  if (!std::exchange(gap_is_timed_, true)) {
+    appends_.add(seams_.clock.after(rest).then([this] {
+      gap_is_timed_ = false;
+      pump();
+    }));
+  }
+  return false;
+}
+
+void CommitPipeline::append(SubmitQueue::Batch batch) {
+  if (!repeats_.filter(batch)) {
+    // A newer leader may have committed a refused number, or the missing ones before it. So the
+    // refusal waits until the journal has said who leads, and holds up the queue (R89).
+    if (!batch.numbered.empty()) {
+      ++in_flight_;
+      appends_.add(
+          listener_.newest_end().then([this, doubt = doubt_of(batch)](Result<LogPosition>&& end) {
+            *doubt = end ? end->epoch > writer_->epoch()
+                         : end.error().code() != ErrorCode::kInvalidArgument;
+            --in_flight_;
+            pass_own_records();
+            pump();
+          }));
+    }
+    return queue_.put_back(std::move(batch), Error(ErrorCode::kExists, "not appended: a repeat"));
+  }
+  const std::uint64_t bytes = batch.bytes;
+  const bool alone = in_flight_ == 0 && !apply_.has_waiting();
+  const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;
+  ++in_flight_;
+  in_flight_bytes_ += bytes;
+  unapplied_ += batch.completions.size();
+  framed_at_ = seams_.clock.now();
+  appends_.add(in_order(writer_->append(std::move(batch.builder), where))
+                   .then([this, completions = std::move(batch.completions),
+                          bytes](Result<FramePtr>&& frame) mutable {
+                     on_appended(std::move(frame), std::move(completions), bytes);
+                   }));
+}
+
+// Asserts that appends end in the order in which they began. A frame that overtook another one
+// would be applied to the wrong state. Txids cannot show that, because the writer's records leave
+// gaps.
+kj::Promise<Result<FramePtr>> CommitPipeline::in_order(kj::Promise<Result<FramePtr>> append) {
+  return append.then([this, before = appends_begun_++](Result<FramePtr>&& frame) {
+    CHECK(!frame || appends_ended_ >= before, appends_ended_, before);
+    ++appends_ended_;
+    return std::move(frame);
+  });
+}
+
+kj::Promise<Result<TxId>> CommitPipeline::append_record(FrameKind kind, std::string body) {
+  CHECK(writer_ != nullptr);
+  auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
+  ++in_flight_;
+  appends_.add(in_order(writer_->append_control(kind, std::move(body)))
+                   .then([this, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
+                     if (frame)
+                       done->fulfill((*frame)->header().last());
+                     else
+                       done->fulfill(fail(frame.error()));
+                     const bool nothing_framed =
+                         !frame && frame.error().code() == ErrorCode::kNoSpace;
+                     if (!nothing_framed) return on_appended(std::move(frame), {}, 0);
+                     --in_flight_;
+                     pass_own_records();
+                     pump();  // transactions may have waited for the record
+                   }));
+  return kj::mv(paf.promise);
+}
+
+void CommitPipeline::on_appended(Result<FramePtr>&& frame,
+                                 std::vector<UserCompletion>&& completions, std::uint64_t bytes) {
+  --in_flight_;
+  in_flight_bytes_ -= bytes;
+  if (frame) {
+    if (!completions.empty()) refusal_.reset();  // a full journal may still take a record
+    ++counters_.frames;
+    counters_.frame_transactions += completions.size();
+    counters_.frame_bytes += (*frame)->header().frame_bytes();
+    FrameView view{&(*frame)->header(), (*frame)->body(), *frame};
+    // The next frame goes to the disk first, so the disk works while this one is applied. A frame
+    // that is quick to apply goes first instead: its answers may cause submissions for that frame.
+    if (!apply_.add(std::move(view), std::move(completions), bytes)) pump();
+    apply_.start();
+    pump();
+    return;
+  }
+  repeats_.forget_framed();
+  unapplied_ -= completions.size();
+  const Error& error = frame.error();
+  if (error.code() == ErrorCode::kNoSpace)
+    refusal_ = {error.text(), seams_.clock.now(), journal_.is_full()};
+  give_back(std::move(completions), bytes, error);
+  if (error.code() == ErrorCode::kNoSpace)
+    queue_.break_line(error.within("not appended, since one submitted before it was refused"));
+  else
+    listener_.end(error);
+  pass_own_records();  // the refusal may have waited for one
+  pump();
+}
+
+void CommitPipeline::give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
+                               const Error& error) {
+  if (completions.empty()) return;  // it was a record
+  std::vector<Error> refused(completions.size(), error);
+  if (const std::optional<Ticket> last = error.ticket())
+    for (std::size_t i = 0; i < refused.size(); ++i)
+      refused[i] = error.with_ticket(
+          Ticket{TxId{last->txid.value + 1 + i - refused.size()}, last->epoch, last->frame});
+  queue_.give_back(std::move(completions), std::move(refused), bytes);
+}
+
+AppendFacts CommitPipeline::append_facts() const {
+  return {appends_begun_, appends_ended_, refusal_, refusal_ && journal_.is_full()};
+}
+
+void CommitPipeline::tell_refused() {
+  if (idle()) queue_.tell_refused();
+}
+
+// Completions may have submitted more. On a long link only full frames go now, so that the rest
+// shares one frame.
+void CommitPipeline::on_slice() {
+  take_frames(!config_.is_far_away());
+}
+
+void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
+  if (frame.frame_kind() == FrameKind::kData) unapplied_ -= frame.transactions;
+  queue_.release(bytes);
+  listener_.on_applied(frame);
+  pump();
+}
+
+void CommitPipeline::on_idle() {
+  if (apply_.broken()) {
+    listener_.end(*apply_.broken());
+    listener_.on_broken();
+    pump();
+  }
+  pass_own_records();
+  tell_refused();
+}
+
+}  // namespace varve

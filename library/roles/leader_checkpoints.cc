@@ -1,0 +1,168 @@
+#include "library/roles/leader_checkpoints.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/result.h"
+#include "journal/background_work.h"
+
+namespace varve {
+
+void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot,
+                              TxId last_mark) {
+  applier_ = &applier;
+  std::function<kj::Promise<Result<SavedImage>>()> elsewhere;
+  if (!config_.is_engine) elsewhere = [this] { return standby_images_.make(); };
+  checkpointer_ = kj::heap<Checkpointer>(
+      seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
+      [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
+  if (config_.purge_gate) checkpointer_->wait_for_backups(config_.purge_gate(seams_, journal_));
+  probe_ = kj::heap<ImageProbe>(seams_, images_, journal_, *checkpointer_,
+                                recovered.images_passed_over > 0);
+  const TxId last = std::max(last_mark, images_.newest().txid);
+  count_from(hot ? last : recovered.image);
+  if (hot && last > images_.newest().txid) tasks_.add(confirm_mark(last));
+  if (std::max(state_.known_skip(), state_.upgraded_at()) <= last) return;
+  // With a new image, no later start meets the skipped transaction or the old version. The promise
+  // is dropped, because it would let the checkpoint outlive its checkpointer.
+  auto joined = checkpointer_->run();
+}
+
+void LeaderCheckpoints::count_from(TxId image) {
+  checkpointer_->start_from(image,
+                            state_.growth().since(image, state_.applied(), seams_.clock.wall_us()));
+}
+
+// The term of the mark may have ended before its image was made. No takeover waits for this look.
+Task<void> LeaderCheckpoints::confirm_mark(TxId mark) {
+  Result<TxId> newest;
+  do {
+    co_await seams_.clock.after(std::chrono::seconds(1));
+    newest = co_await images_.find_newest();
+  } while (!newest);
+  const CheckpointerStatus now = checkpointer_->status();
+  if (*newest < mark && !now.running && now.succeeded == 0) count_from(*newest);
+}
+
+kj::Promise<Result<FrozenState>> LeaderCheckpoints::freeze() {
+  if (config_.is_engine) return applier_->freeze();
+  return owner_.confirm_state().then(
+      [this](Result<void>&& confirmed) -> kj::Promise<Result<FrozenState>> {
+        if (!confirmed) return Result<FrozenState>(fail(confirmed.error()));
+        return applier_->freeze();
+      });
+}
+
+void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
+  // A record of this leader may still commit after abandon().
+  if (checkpointer_.get() != nullptr)
+    checkpointer_->applied(frame.transactions, frame.frame_bytes());
+  if (frame.frame_kind() == FrameKind::kCheckpointMark && !config_.is_engine)
+    owner_.on_mark(applier_->freeze_now(), images_);
+}
+
+kj::Promise<Result<TxId>> LeaderCheckpoints::run() {
+  if (closing_) return Result<TxId>(fail(ErrorCode::kClosed, "checkpoint: the engine is closing"));
+  return checkpointer_->run(Checkpointer::Purpose::kAsked);
+}
+
+kj::Promise<Result<TxId>> LeaderCheckpoints::run_next() {
+  if (closing_) return run();
+  return checkpointer_->run_next();
+}
+
+Task<Result<std::string>> LeaderCheckpoints::run_and_describe() {
+  const std::vector<SegmentInfo> before = journal_.segments();
+  const bool was_full = journal_.is_full();
+  CO_ASSIGN_OR_RETURN(const TxId image, co_await run_next());
+  const TxId start = journal_.start().txid;
+  std::uint64_t freed = 0;
+  for (const SegmentInfo& segment : before)
+    if (segment.name.last && segment.last <= start) freed += segment.bytes;
+  std::string text = fmt::format("the image of txid {} is written", image.value);
+  if (freed > 0)
+    text += fmt::format("\n{} bytes of the log are freed; it begins at txid {}", freed,
+                        start.next().value);
+  if (journal_.is_full())
+    text += "\nthe disk is still full: free some space";
+  else if (was_full)
+    text += "\nthe disk has room again";
+  co_return text;
+}
+
+Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
+  const Result<TxId> newest = co_await images_.find_newest();
+  if (newest.value_or(TxId()) < state_.upgraded_at()) co_return co_await run_next();
+  CO_TRY(co_await images_.deliver(state_.upgraded_at()));
+  co_return TxId{0};
+}
+
+// The probe moves here, because a failure of apply() may call stop() meanwhile.
+Task<Result<void>> LeaderCheckpoints::before_stop() {
+  kj::Own<ImageProbe> probe = kj::mv(probe_);
+  if (probe.get() == nullptr) co_return ok();
+  co_return co_await probe->before_stop();
+}
+
+kj::Promise<void> LeaderCheckpoints::stop() {
+  tasks_.clear();
+  probe_ = nullptr;
+  if (checkpointer_.get() == nullptr) return kj::READY_NOW;
+  return checkpointer_->stop();
+}
+
+std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderConfig& config,
+                                     const Journal* journal) {
+  std::vector<BackgroundWork> all;
+  all.push_back(std::move(checkpoints));
+  all.push_back(config.backup ? config.backup()
+                              : BackgroundWork{.kind = BackgroundWork::Kind::kBackup});
+  if (auto own = journal == nullptr ? std::nullopt : journal->background())
+    all.push_back(*std::move(own));
+  if (const auto problems = journal == nullptr ? std::nullopt : journal->store_problems())
+    all.push_back(work_of(BackgroundWork::Kind::kStoreCheck, true, journal->is_store_checked(),
+                          {fmt::format("{}", fmt::join(*problems, "; "))}));
+  return all;
+}
+
+std::vector<BackgroundWork> LeaderCheckpoints::background() const {
+  if (checkpointer_.get() != nullptr) {
+    BackgroundWork work = checkpointer_->background();
+    if (const CheckpointerStatus last = checkpointer_->status(); last.succeeded > 0)
+      work.age = std::chrono::floor<std::chrono::seconds>(last.since.time);
+    work.image_is_lost = probe_.get() != nullptr && !probe_->loss().empty();
+    if (work.image_is_lost && work.problem.empty()) work.problem = probe_->loss();
+    if (work.image_is_lost) work.state = BackgroundWork::State::kFailing;
+    std::vector<BackgroundWork> all = all_work(std::move(work), config_, &journal_);
+    // A backup in another process has no other way into the status and the alerts (R131).
+    BackgroundWork& backup =
+        *std::ranges::find(all, BackgroundWork::Kind::kBackup, &BackgroundWork::kind);
+    if (const std::string overdue = checkpointer_->backup_problem(); !overdue.empty()) {
+      backup.state = BackgroundWork::State::kFailing;
+      backup.problem += (backup.problem.empty() ? "" : "; ") + overdue;
+    }
+    return all;
+  }
+  const bool is_on = checkpoints_by_itself(config_.checkpoint, &journal_);
+  return all_work(work_of(BackgroundWork::Kind::kCheckpoint, is_on, false, {}), config_, &journal_);
+}
+
+void LeaderCheckpoints::report(Status& status) const {
+  status.background = background();
+  if (checkpointer_.get() == nullptr) return;
+  const CheckpointerStatus checkpoint = checkpointer_->status();
+  status.checkpoint = {
+      checkpoint.running,
+      checkpoint.succeeded,
+      checkpoint.failed,
+      checkpoint.last_error,
+      checkpoint.last_txid,
+      checkpoint.last_bytes,
+      std::chrono::duration_cast<std::chrono::milliseconds>(checkpoint.last_duration),
+      checkpoint.since.transactions};
+}
+
+}  // namespace varve

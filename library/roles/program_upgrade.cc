@@ -1,0 +1,183 @@
+#include "library/roles/program_upgrade.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "editlog/format/log_level.h"
+#include "journal/wire/program_rules.h"
+
+namespace varve {
+namespace {
+
+constexpr std::chrono::milliseconds kUpgradeLookInterval{100};
+// How long to wait for the first reports of the other replicas. A replica that is told to lead
+// right at its start has received none yet.
+constexpr std::chrono::seconds kFirstNewsPatience{5};
+
+}  // namespace
+
+wire::ProgramInfo info_of(const ProgramState& program) {
+  return {program.versions().oldest,  program.versions().newest,   program.version(),
+          program.own().digest(),     program.in_force().digest(), program.residue().matters(),
+          program.suspicions()->all()};
+}
+
+Status::Program status_of(const ProgramState& program) {
+  return {program.version(), program.versions().newest, program.own_is_in_force()};
+}
+
+SchemaInfo ProgramUpgrade::schema_to_claim() const {
+  const bool is_own = program_.own_is_in_force() || may_put_schema_in_force();
+  return is_own ? program_.own_for_segments() : program_.in_force().info;
+}
+
+// Ignores the replicas that are away, because only live replicas compare their states.
+bool ProgramUpgrade::marks_clear_residue() const {
+  return program_.residue().clears() && all_can_clear_residue(true);
+}
+
+bool ProgramUpgrade::all_can_clear_residue(bool force) const {
+  const std::optional<KnownReplicas> known = replicas_();
+  const auto can = [](const wire::ReplicaInfo& one) { return one.program.can_clear_residue; };
+  return known && std::ranges::all_of(known->there, can) &&
+         (force || std::ranges::all_of(known->away, can));
+}
+
+// Commits a checkpoint record that makes all replicas clear their residue (R100). Does nothing
+// while another replica's program cannot do that; a later finalize() then commits the record.
+Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
+  if (!program_.residue().matters() || program_.residue().clears()) co_return ok();
+  co_await hear_of_the_others();
+  if (!all_can_clear_residue(force)) co_return ok();
+  std::string mark = encode(CheckpointMark{.clears_residue = true});
+  const Result<TxId> marked =
+      co_await log_.apply_record(FrameKind::kCheckpointMark, std::move(mark));
+  if (!marked) co_return fail(marked.error().within("clearing the residue in unions"));
+  co_return ok();
+}
+
+Task<Result<void>> ProgramUpgrade::begin() {
+  queue_.set_gate(program_.gate());
+  if (!program_.has_transactions() && program_.version() < program_.versions().newest)
+    CO_TRY(co_await begin_new_log());
+  if (!program_.has_transactions()) CO_TRY(co_await clear_residue(true));
+  CHECK(program_.version() >= program_.versions().oldest, program_.version());
+  if (!program_.own_is_in_force()) tasks_.add(await_the_others());
+  co_return ok();
+}
+
+Task<void> ProgramUpgrade::hear_of_the_others() {
+  const std::chrono::nanoseconds until = seams_.clock.now() + kFirstNewsPatience;
+  while (!replicas_() && seams_.clock.now() < until)
+    co_await seams_.clock.after(kUpgradeLookInterval / 10);
+}
+
+// A log without transactions has nothing to replay by older rules, so it gets the newest version at
+// once.
+Task<Result<void>> ProgramUpgrade::begin_new_log() {
+  co_await hear_of_the_others();
+  const Result<TxId> raised = co_await raise_version(true);
+  if (raised) co_return ok();
+  const Error why = raised.error().within(
+      fmt::format("giving the new log version {} of the program", program_.versions().newest));
+  if (why.code() != ErrorCode::kRefused || program_.version() < program_.versions().oldest)
+    co_return fail(why);
+  seams_.log(LogLevel::kWarning,
+             fmt::format("{}; it begins with version {}", why.text(), program_.version()));
+  co_return ok();
+}
+
+Task<void> ProgramUpgrade::await_the_others() {
+  while (!program_.own_is_in_force()) {
+    if (may_put_schema_in_force()) co_return put_schema_in_force();
+    co_await seams_.clock.after(kUpgradeLookInterval);
+  }
+}
+
+// The schema of a newer version stays inactive until that version is finalized, so that a rollback
+// to the old program is sure to work.
+bool ProgramUpgrade::may_put_schema_in_force() const {
+  return program_.version() == program_.versions().newest && check_all_can_follow(false);
+}
+
+Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
+  const wire::ProgramInfo own = info_of(program_);
+  if (!awaits_upgrade(own)) return ok();
+  std::optional<KnownReplicas> known = replicas_();
+  if (!known) return fail(ErrorCode::kBusy, "it is not known yet which replicas there are");
+  if (force) known->away.clear();
+  const std::vector<std::string> behind = who_cannot_follow(own, known->there, known->away);
+  if (behind.empty()) return ok();
+  return fail(ErrorCode::kRefused,
+              fmt::format("not all replicas could follow: {}", fmt::join(behind, "; ")));
+}
+
+// Sets the writer's schema before the gate, so that every submission that passes the new gate goes
+// into the new segment.
+void ProgramUpgrade::put_schema_in_force() {
+  log_.writer().set_schema(program_.own().info);
+  program_.put_own_schema_in_force();
+  queue_.set_gate(program_.gate());
+  seams_.log(LogLevel::kInfo, "the schema of this program is active");
+}
+
+Task<Result<TxId>> ProgramUpgrade::raise_version(bool force) {
+  CO_TRY(check_all_can_follow(force));
+  const ProgramVersion record{program_.versions().newest,
+                              program_.has_transactions() ? program_.version() : 0};
+  co_return co_await log_.apply_record(FrameKind::kProgramVersion, encode(record));
+}
+
+Task<Result<std::string>> ProgramUpgrade::finish_version_in_force() {
+  std::vector<std::string> done;
+  if (!program_.own_is_in_force()) {
+    put_schema_in_force();
+    done.emplace_back("the program's new schema is active");
+  }
+  if (program_.version() > 1) {
+    const Result<TxId> image = co_await log_.see_to_image_of_version();
+    if (!image)
+      co_return fail(image.error().within(
+          fmt::format("program version {} has no image yet", program_.version())));
+    if (image->value != 0)
+      done.push_back(fmt::format("program version {} has its image now, of txid {}",
+                                 program_.version(), image->value));
+  }
+  co_return fmt::format("{}", fmt::join(done, "; "));
+}
+
+Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
+  const Turns::Turn turn = co_await turns_.take();
+  co_await hear_of_the_others();
+  if (std::optional<KnownReplicas> known = replicas_()) {
+    if (force) known->away.clear();
+    CO_TRY(check_none_is_newer(info_of(program_), newest_level(), known->there, known->away));
+  }
+  CO_TRY(check_all_can_follow(force));
+  CO_TRY(co_await clear_residue(force));
+  const std::uint32_t before = program_.version();
+  if (before == program_.versions().newest) co_return co_await finish_version_in_force();
+  // Make an image before and after the version record (R85). A restore can go back to the first
+  // image. A program that no longer runs the old version starts from the second.
+  const Result<TxId> last = co_await log_.checkpoint_now();
+  if (!last)
+    co_return fail(last.error().within(fmt::format("making a last image of version {}", before)));
+  CO_ASSIGN_OR_RETURN(const TxId record, co_await raise_version(force));
+  CHECK(program_.version() == program_.versions().newest, program_.version());
+  if (!program_.own_is_in_force()) put_schema_in_force();
+  const std::string done = fmt::format(
+      "the log has program version {} from txid {} on; the last image of version {} is {}",
+      program_.version(), record.value, before, last->value);
+  seams_.log(LogLevel::kInfo, done);
+  const Result<TxId> first = co_await log_.checkpoint_now();
+  if (!first) co_return fail(first.error().within(done + "; but the new version has no image yet"));
+  co_return done;
+}
+
+}  // namespace varve

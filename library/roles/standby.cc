@@ -1,0 +1,239 @@
+#include "library/roles/standby.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/result.h"
+#include "library/state/state_recovery.h"
+#include "library/state/unlogged_state.h"
+
+namespace varve {
+namespace {
+
+// The pause before the standby opens a journal again that it could not read.
+constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
+
+}  // namespace
+
+kj::Promise<void> run_eagerly(kj::Promise<void> task) {
+  return task.eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+}
+
+Standby::Standby(Seams seams, JournalOpener opener, const Shared& shared)
+    : seams_(seams),
+      open_(std::move(opener)),
+      config_(shared.config),
+      owner_(shared.owner),
+      state_(shared.state),
+      rescue_(shared.rescue),
+      checks_(shared.checks),
+      views_(shared.views),
+      roles_(shared.roles),
+      watch_(seams.clock) {}
+
+Task<void> Standby::keep_following() {
+  while (!state_.unlogged()) {
+    auto followed = co_await follow_once();
+    if (followed) continue;  // the state is made anew
+    if (opened_.journal.get() != nullptr)
+      co_await compare_with_log(*opened_.journal, state_, followed.error());
+    forget_journal();
+    if (state_.unlogged()) break;
+    rescue_.hear(followed.error());
+    note(followed.error());
+    co_await rescue_.audit_nodes();
+    if (rescue_.loss()) co_await rescue_.save_when_due();
+    co_await seams_.clock.after(kOpenAgain);
+  }
+  views_.review();
+  co_await rescue_.keep_saving();
+}
+
+Task<Result<void>> Standby::follow_once() {
+  {
+    const Turns::Turn turn = co_await roles_.take();
+    const Result<void> prepared = co_await prepare();
+    // A lost journal is noted while the turn is held. Otherwise a candidacy could find the journal
+    // open, and claim it (S24).
+    if (!prepared) rescue_.hear(prepared.error());
+    CO_TRY(prepared);
+  }
+  problem_.reset();
+  rescue_.clear();
+  CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader,
+                      co_await opened_.follow(state_.position(), ahead_));
+  follower_ = kj::heap<StateFollower>(seams_, *opened_.journal, kj::mv(reader), state_,
+                                      [this](const CheckpointMark& mark, FrozenState frozen) {
+                                        checks_.begin(mark, std::move(frozen), *opened_.images,
+                                                      state_.program().residue().is_comparable());
+                                      });
+  kj::Promise<Result<void>> following = follower_->run();
+  if (opened_.until_lost) following = following.exclusiveJoin(stop_at_loss());
+  co_return co_await kj::mv(following);
+}
+
+Task<Result<void>> Standby::stop_at_loss() {
+  const Error lost = co_await opened_.until_lost(false);
+  co_await follower_->stop();
+  co_return fail(lost);
+}
+
+Task<Result<void>> Standby::prepare() {
+  if (state_.unlogged()) co_return fail(state_.unlogged()->why);
+  const bool is_open = opened_.journal.get() != nullptr;
+  if (!is_open) {
+    Result<OpenedJournal> opened = co_await open_();
+    if (!opened) rescue_.hear_of_open(opened.error());
+    CO_ASSIGN_OR_RETURN(opened_, kj::mv(opened));
+    rescue_.use_audits_of(opened_);
+    if (rescue_.loss() && opened_.audit) CO_TRY(co_await opened_.audit(false));
+    if (rescue_.loss() && opened_.audit_nodes)
+      CO_TRY(co_await opened_.audit_nodes(opened_.journal->configuration()));
+    if (!rescue_.loss()) rescue_.note(*opened_.journal);
+    if (opened_.heed) opened_.heed([this] { return owner_.others(); });
+  }
+  if (config_.is_engine) co_return ok();  // its leader loads the state
+  if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
+  const TxId start = opened_.journal->start().txid;
+  const bool was_loaded = state_.is_good() || state_.failure();
+  if (was_loaded && state_.position().txid < start) {
+    seams_.log(
+        LogLevel::kWarning,
+        fmt::format("this standby has applied txid {}, and the log was purged up to txid {}: "
+                    "a newer image is loaded",
+                    state_.position().txid.value, start.value));
+    state_.forget();
+  }
+  if (state_.failure() || (is_open && state_.is_good())) co_return ok();
+  state_.open(seams_, config_.notes, *opened_.journal, config_.skip);
+  StateRecovery recovery(seams_, *opened_.images, *opened_.journal, state_, config_.skip);
+  if (checks_.doubt()) recovery.use_images_up_to(checks_.own().txid.previous());
+  kj::Promise<void> reporting = nullptr;
+  if (!state_.is_good()) reporting = run_eagerly(report_load());
+  const Result<void> begun = co_await recovery.begin();
+  reporting = nullptr;
+  if (begun) CO_TRY(state_.check_map_names(*opened_.journal));
+  // A replica whose process died of a transaction stays up. So the operator's tools hear of that
+  // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
+  // which the skip needs.
+  const std::optional<ApplyFailure>& failure = state_.failure();
+  const bool stays_up =
+      failure && (failure->cause == ApplyFailure::Cause::kDied ||
+                  (config_.has_node_beside && failure->may_be_skipped_as(failure->txid)));
+  if (!begun && !stays_up) co_return begun;
+  if (!begun)
+    seams_.log(LogLevel::kError, begun.error().within("this replica is ineligible").text());
+  checks_.note_made_anew(recovery.state().image);
+  co_return ok();
+}
+
+// Reports each second, until prepare() drops the task.
+Task<void> Standby::report_load() {
+  constexpr unsigned kSecondsPerLine = 5;
+  KJ_DEFER(load_progress_.clear());
+  for (unsigned second = 1;; ++second) {
+    if (config_.on_load) config_.on_load(state_.load_progress());
+    co_await seams_.clock.after(std::chrono::seconds(1));
+    load_progress_ = state_.load_progress();
+    if (second % kSecondsPerLine == 0)
+      seams_.log(LogLevel::kInfo, "this replica has no state yet: " + load_progress_);
+  }
+}
+
+// The state may have been wrong since the replicas last agreed, so its images since then are set
+// aside. The journal nodes have other ones.
+Task<Result<void>> Standby::forget_doubted_state() {
+  state_.forget();
+  return opened_.images->set_aside_above(checks_.agreed());
+}
+
+// Logs a problem only when its text differs from the last one.
+void Standby::note(const Error& problem) {
+  problem_ = problem;
+  if (std::exchange(said_, problem.text()) == problem.text()) return;
+  seams_.log(LogLevel::kWarning,
+             fmt::format("following the journal: {}; trying again", problem.text()));
+}
+
+void Standby::forget_journal() {
+  // The members may have changed since the open.
+  if (opened_.journal.get() != nullptr && !rescue_.loss()) rescue_.note(*opened_.journal);
+  asked_.cancel("the journal is opened again");
+  checks_.stop();
+  follower_ = nullptr;
+  opened_.images = nullptr;
+  opened_.journal = nullptr;
+}
+
+Task<void> Standby::stop() {
+  if (follower_.get() != nullptr) {
+    kj::Promise<void> between = follower_->stop();
+    co_await kj::mv(between);
+  }
+  following_ = nullptr;
+  follower_ = nullptr;
+}
+
+OpenedJournal Standby::hand_over() {
+  asked_.cancel("the replica changes its role");
+  checks_.stop();
+  OpenedJournal taken;
+  taken.journal = kj::mv(opened_.journal);
+  taken.images = kj::mv(opened_.images);
+  taken.until_lost = opened_.until_lost;
+  return taken;
+}
+
+Task<Result<void>> Standby::close() {
+  Result<void> closed = ok();
+  if (opened_.journal.get() != nullptr) closed = co_await opened_.journal->close();
+  forget_journal();
+  co_return closed;
+}
+
+void Standby::watch(const std::vector<wire::ReplicaInfo>& others,
+                    std::chrono::nanoseconds stall_time) {
+  if (opened_.journal.get() != nullptr && opened_.committed) committed_ = opened_.committed();
+  const bool has_more = committed_ > state_.applied() || members_are_ahead();
+  watch_.look(state_.applied(), has_more, others, stall_time);
+}
+
+kj::Promise<Result<Outcome>> Standby::outcome(Ticket ticket) {
+  if (opened_.journal.get() == nullptr)
+    return Result<Outcome>(fail(ErrorCode::kBusy, "outcome: the journal cannot be read now"));
+  return asked_.wrap(opened_.journal->outcome(ticket))
+      .catch_([](kj::Exception&& interrupted) -> Result<Outcome> {
+        return fail(ErrorCode::kBusy,
+                    fmt::format("outcome: {}; ask again", interrupted.getDescription().cStr()));
+      });
+}
+
+kj::Promise<Result<LogPosition>> Standby::newest_end() {
+  if (opened_.journal.get() == nullptr)
+    return Result<LogPosition>(fail(ErrorCode::kBusy, "the journal cannot be read now"));
+  return asked_.wrap(opened_.journal->newest_end())
+      .catch_([](kj::Exception&& interrupted) -> Result<LogPosition> {
+        return fail(ErrorCode::kBusy, interrupted.getDescription().cStr());
+      });
+}
+
+void Standby::report(Status& status) const {
+  status.applied = state_.applied();
+  status.committed = state_.applied();
+  if (follower_.get() != nullptr) {
+    status.committed = std::max(state_.applied(), follower_->committed());
+    status.behind.transactions = status.committed.value - state_.applied().value;
+    status.behind.time =
+        std::chrono::duration_cast<std::chrono::microseconds>(follower_->behind_for());
+  }
+  if (opened_.journal.get() == nullptr) return;
+  const JournalStatus journal = opened_.journal->status();
+  status.first_in_log = journal.first;
+  status.segments = journal.segments;
+  status.log_bytes = journal.bytes;
+}
+
+}  // namespace varve
