@@ -91,7 +91,7 @@ bool is_file_of_journal(FilesOf place, const std::string& path) {
       return is_heartbeat_object(path) ||
              fits_a_pattern(
                  path, {"tail/#", "segments/edits_#-#", "segments/purged_#", "images/fsimage_#",
-                        "parts/tail.#.*", "parts/segments.#.*", "parts/images.#.*"});
+                        "parts/tail.#.*", "parts/segments.#.*", "parts/images.#.*", "probe/*"});
     case FilesOf::kDirectory:
       return is_file_of_log(path) || is_heartbeat_object(path);
     case FilesOf::kShared:

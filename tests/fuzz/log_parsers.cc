@@ -12,7 +12,7 @@
 #include "editlog/format/version_file.h"
 #include "journal/backup_registry.h"
 #include "journal/heartbeats/heartbeat_object.h"
-#include "journal/node/copy/inode_record.h"
+#include "journal/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
 #include "journal/quorum/known_members.h"

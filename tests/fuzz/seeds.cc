@@ -9,7 +9,7 @@
 #include "editlog/format/segment_format.h"
 #include "fsimage/image_format.h"
 #include "fsimage/table_of_contents.h"
-#include "journal/node/copy/inode_record.h"
+#include "journal/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
 #include "journal/quorum/known_members.h"

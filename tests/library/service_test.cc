@@ -48,6 +48,7 @@ class ServiceTest : public ::testing::Test {
             write(text + "\n[log]\nsegment_bytes = '1MiB'\ndisk_reserve_bytes = 0"))
             .value();
     options.engine.log = nullptr;
+    options.engine.create_if_missing = true;
     return options;
   }
   void start(const ServiceOptions& options) {

@@ -22,6 +22,7 @@
 #include "journal/shared/shared_epochs.h"
 #include "journal/stored/stored_objects.h"
 #include "store/directory_store.h"
+#include "journal/inode_record.h"
 
 namespace varve {
 namespace {
@@ -198,11 +199,29 @@ class RepairWork {
         co_return fail(ErrorCode::kFenced, plan_.target.home +
                                                ": a program has taken an epoch meanwhile; stop all "
                                                "of them, and run the command again");
+    CO_TRY(co_await keep_originals_original());
     co_return co_await swap_.commit();
   }
 
  private:
   enum class Newest : bool { kNo, kYes };
+
+  // The repair replaces `slots`, so the node would take its files for a copy, and wait for all other
+  // nodes (R142). Files without a record count as originals. A real copy keeps its record.
+  Task<Result<void>> keep_originals_original() {
+    const std::string& home = plan_.target.home;
+    CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(seams_.disk, home));
+    if (std::ranges::count(names, kInodesFile) == 0) co_return ok();
+    // Only the sole member of a quorum is repaired without its slots, and it waits for nobody.
+    if (all_.slots() != nullptr) {
+      CO_ASSIGN_OR_RETURN(const bool is_copy,
+                          co_await are_files_copied(seams_.disk, home, all_.slots()->disk_id));
+      if (is_copy) co_return ok();
+    }
+    CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder, co_await seams_.disk.open_directory(home));
+    CO_TRY(co_await folder->remove(std::string(kInodesFile)));
+    co_return co_await folder->sync();
+  }
 
   // Precondition: the frames chain, and only the first one may open a segment.
   Task<Result<void>> write_frames(std::vector<FramePtr> frames) {

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
-#include "journal/node/copy/inode_record.h"
+#include "journal/inode_record.h"
 
 namespace varve {
 

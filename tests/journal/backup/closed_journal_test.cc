@@ -84,7 +84,9 @@ struct ClosingSite : StoreSite {
         if (as_text(bytes).find("is my number") != std::string::npos ||
             (name != "VERSION" && !name.starts_with("epochs/") && !name.starts_with("tail/")))
           all.push_back(name);
-      for (const std::string& name : stores.at("store://archive/rm").names("")) all.push_back(name);
+      // Another journal of that archive may be racing for a probe, so a removal leaves those.
+      for (const std::string& name : stores.at("store://archive/rm").names(""))
+        if (!name.starts_with("probe/")) all.push_back(name);
     }
     return all;
   }

@@ -130,12 +130,18 @@ TEST_F(BackupByItself, takes_nothing_of_another_history) {
   const SimDiskState earlier = disk().snapshot();
   add(5);
   ASSERT_THAT(round(), Works());
-  const auto before = vault().objects;
+  // The test of the store races in the background.
+  const auto lasting_objects = [this] {
+    auto objects = vault().objects;
+    std::erase_if(objects, [](const auto& one) { return one.first.starts_with("probe/"); });
+    return objects;
+  };
+  const auto before = lasting_objects();
   go_back_to(earlier);
   for (const int more : {1, 10}) {  // the journal is shorter than the backup, and then longer
     add(more);
     EXPECT_THAT(round(), EndsWith("different histories"));
-    EXPECT_TRUE(vault().objects == before);
+    EXPECT_TRUE(lasting_objects() == before);
   }
 }
 

@@ -1,4 +1,4 @@
-#include "journal/node/copy/inode_record.h"
+#include "journal/inode_record.h"
 
 #include <fmt/format.h>
 
