@@ -259,8 +259,9 @@ Task<Result<bool>> StoredBackup::keep_version() {
 
 void StoredBackup::end_attempt(const Result<void>& done) {
   // The open backup remembers which images it has read back, so it reopens only when necessary.
-  const bool stays =
-      done || ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
+  // A purge in the journal says nothing about the backup, and the next attempt must be quick.
+  const bool stays = done || done.error().cause() == ErrorCause::kPurged ||
+                     ended_with(done, ErrorCode::kIo) || ended_with(done, ErrorCode::kNoSpace);
   if (std::exchange(reopens_, false) || !stays) is_stale_ = true;
 }
 

@@ -256,6 +256,11 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
   return patience_under(election_timeout_);
 }
 
+bool ReplicaConnections::is_journal_replaced() const {
+  const auto is_foreign = [this](const Line& line) { return line.standing && !is_of_journal(line); };
+  return !journal_.is_nil() && 2 * std::ranges::count_if(lines_, is_foreign) > std::ssize(lines_);
+}
+
 void ReplicaConnections::set_refusal(Error why) {
   refusal_ = std::move(why);
   refused_until_ = seams_.clock.now() + std::chrono::seconds(1);

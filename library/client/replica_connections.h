@@ -107,6 +107,8 @@ class ReplicaConnections {
   std::vector<Leading> answering();
   // The channel of this connection, also while its replica is silent. Null: it has ended.
   StreamChannel* channel_of(std::uint64_t connection);
+  // Most known replicas belong to another journal now, as after a restore.
+  bool is_journal_replaced() const;
   // Why no replica serves the purpose. kPermission: the replicas refuse this client, and waiting
   // will not help.
   Error why_none_serves(Purpose purpose) const;

@@ -156,6 +156,10 @@ void WatchSender::pause(std::uint64_t number) {
 
 std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
   constexpr auto kPurpose = ReplicaConnections::Purpose::kQuery;
+  // The client keeps to its journal (U8), so no replica will ever answer.
+  if (lines_.answering().empty() && lines_.is_journal_replaced())
+    return Error(ErrorCode::kRefused,
+                 "the replicas have another journal now, as after a restore: open a new client");
   if (open.problem && open.problem->code() == ErrorCode::kNoSpace) return open.problem;
   if (Error why = lines_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
     return why;

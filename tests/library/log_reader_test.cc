@@ -145,6 +145,7 @@ TEST_P(LogReaderTest, R89_gives_a_repeat_once_and_tells_of_a_skip) {
   state.poison = "poison";
   Options options;
   options.journal = journal_;
+  options.create_if_missing = true;
   options.image_directory = directory_.path("images");
   auto engine = Engine::open(options, state).value();
   const SubmissionId id{{Uuid{1, 2}, TxId{}}, 1};

@@ -53,7 +53,8 @@ class ToolProcessTest : public ::testing::Test {
     Options options{.journal = "file://" + data + "/journal",
                     .segment_bytes_max = 64u << 10,
                     .segment_transactions_max = 10,
-                    .disk_reserve_bytes = 64u << 10};
+                    .disk_reserve_bytes = 64u << 10,
+                    .create_if_missing = true};
     auto engine = Engine::open(options, nights);
     CHECK(engine.has_value(), engine.error().text());
     const auto night = make_full_night();

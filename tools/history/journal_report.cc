@@ -50,8 +50,8 @@ Task<void> print_checked_image(KeptHistory& history, std::string name, JsonWrite
 // The plan of a recovery may show dropped transactions, so it is left out.
 Task<Result<void>> print_recovery_list(Seams seams, std::string place, JsonWriter& json) {
   CO_ASSIGN_OR_RETURN(const FoundLog log, co_await find_log(seams, place));
-  if (log.home.empty()) co_return ok();
-  const auto records = co_await read_recovery_records(seams.disk, log.home);
+  std::vector<RecoveryRecord> records;
+  if (!log.home.empty()) records = co_await read_recovery_records(seams.disk, log.home);
   json.begin_array("recoveries");
   for (const RecoveryRecord& record : records)
     json.text(fmt::format("Recovery {} at {} by {}", record.number, record.time, record.by));

@@ -18,7 +18,7 @@ inline void add_epoch_above(CLI::App& command, Epoch& above) {
       .add_option("--epoch-above", parse,
                   "the highest epoch that the original journal can have used; default: the "
                   "milliseconds since 1970")
-      ->type_name("N");
+      ->type_name("EPOCH");
 }
 
 }  // namespace varve

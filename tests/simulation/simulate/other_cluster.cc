@@ -34,6 +34,9 @@ class OtherCluster {
            "the other cluster is not formatted");
     replica_ = std::make_unique<SimServer>(machine_, url);
     demand(stage.world.wait(replica_->start()).has_value(), "the other cluster does not start");
+    demand(stage.world.wait(replica_->replica().core().lead()).has_value(),
+           "the other cluster has no leader");
+    first_ = node_->copy(Node::kJournal)->state();
   }
   ~OtherCluster() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(OtherCluster);
@@ -42,8 +45,7 @@ class OtherCluster {
     const wire::CopyState state = node_->copy(Node::kJournal)->state();
     if (!replica_->ledger.entries().empty())
       stage_.judge.broken("a client has written to another cluster");
-    // Its own leader commits the first configuration as it begins its only term.
-    if (state.promised.value > 1 || state.configuration.txid.value > 2)
+    if (state.promised != first_.promised || state.configuration.txid != first_.configuration.txid)
       stage_.judge.broken("a command or a replica has changed another cluster");
   }
 
@@ -52,6 +54,7 @@ class OtherCluster {
   SimMachine& machine_;
   kj::Own<JournalNode> node_;
   std::unique_ptr<SimServer> replica_;
+  wire::CopyState first_;  // in the only term of its own leader
 };
 
 }  // namespace

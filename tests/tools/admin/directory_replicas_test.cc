@@ -220,11 +220,11 @@ TEST_F(DirectoryReplicas, a_frozen_a_killed_and_a_stopped_process_do_not_count_a
 
 TEST_F(DirectoryReplicas, a_writer_without_heartbeats_is_not_called_dead) {
   url_ = parse_journal_url(kFile).value();
-  const Options options;
+  const Options options{.create_if_missing = true};
   const Result<OpenedJournal> engine =
       world_.wait(kind_of(url_).open(world_.seams(), url_, options, "/rm/images"));
   ASSERT_TRUE(engine);
-  EXPECT_THAT(checkpoint().problems, AllOf(HasSubstr("cannot tell"), HasSubstr("An Engine")));
+  EXPECT_THAT(checkpoint().problems, AllOf(HasSubstr("cannot tell"), HasSubstr("an Engine of")));
   EXPECT_THAT(status(true).out, IsEmpty());
   EXPECT_THAT(doctor(), AllOf(Not(HasSubstr("warning ")), Not(HasSubstr("problem "))));
   EXPECT_FALSE(world_.disk().exists("/rm/journal/replicas"));
