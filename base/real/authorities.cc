@@ -46,7 +46,7 @@ bool is_signed_by(X509_CRL& list, X509& issuer) {
 }
 
 Result<Authorities> Authorities::read(const std::string& pem) {
-  ASSIGN_OR_RETURN(PemObjects objects, read_pem(pem));
+  ASSIGN_OR_RETURN(PemObjects objects, parse_pem(pem));
   Authorities all;
   all.certificates_ = std::move(objects.certificates);
   all.lists_ = std::move(objects.lists);

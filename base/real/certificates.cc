@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/host_port.h"
 #include "base/real/authorities.h"
+#include "base/real/openssl.h"
 
 namespace varve {
 
@@ -34,11 +35,6 @@ struct Free {
 
 std::unique_ptr<BIO, Free> reading(const std::string& text) {
   return std::unique_ptr<BIO, Free>(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-// Instead of asking at the terminal.
-int no_password(char*, int, int, void*) {
-  return 0;
 }
 
 std::unique_ptr<STACK_OF(X509), Free> certificates_in(const std::string& pem) {

@@ -25,7 +25,7 @@ Error ssl_error(std::string_view doing) {
           fmt::format("{}: {}", doing, reason == nullptr ? "OpenSSL failed" : reason)};
 }
 
-Result<PemObjects> read_pem(std::string text) {
+Result<PemObjects> parse_pem(std::string text) {
   // OpenSSL finds a block only at the start of a line.
   constexpr std::string_view kBegin = "-----BEGIN ";
   for (std::size_t at = 0; (at = text.find(kBegin, at)) != text.npos; at += kBegin.size())

@@ -44,7 +44,7 @@ struct PemObjects {
 };
 // Ignores other blocks, and the text between blocks. A block may begin in the middle of a line, as
 // after `cat` of files without a last newline.
-Result<PemObjects> read_pem(std::string text);
+Result<PemObjects> parse_pem(std::string text);
 
 // The first object of that type in the text. It asks for no password.
 template <typename T>

@@ -14,6 +14,7 @@
 
 #include "base/real/authorities.h"
 #include "base/real/certificates.h"
+#include "base/real/openssl.h"
 #include "base/result.h"
 
 namespace varve {
@@ -32,11 +33,6 @@ OwnBio bio_of(std::string_view text) {
   return {::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), ::BIO_free};
 }
 
-// Instead of asking at the terminal.
-int give_no_password(char*, int, int, void*) {
-  return 0;
-}
-
 auto wrong_file(const std::string& path, const char* expected) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("reading {}: expected {}: {}", path, expected, take_openssl_errors()));
@@ -46,8 +42,8 @@ auto wrong_file(const std::string& path, const char* expected) {
 std::vector<OwnCertificate> read_chain(std::string_view pem) {
   const OwnBio text = bio_of(pem);
   std::vector<OwnCertificate> chain;
-  for (X509* next = ::PEM_read_bio_X509_AUX(text.get(), nullptr, give_no_password, nullptr);
-       next != nullptr; next = ::PEM_read_bio_X509(text.get(), nullptr, give_no_password, nullptr))
+  for (X509* next = ::PEM_read_bio_X509_AUX(text.get(), nullptr, no_password, nullptr);
+       next != nullptr; next = ::PEM_read_bio_X509(text.get(), nullptr, no_password, nullptr))
     chain.emplace_back(next, ::X509_free);
   if (chain.empty() || ERR_GET_REASON(::ERR_peek_last_error()) != PEM_R_NO_START_LINE) return {};
   ::ERR_clear_error();
@@ -175,7 +171,7 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
   const std::vector<OwnCertificate> chain = read_chain(certificate);
   if (chain.empty()) return wrong_file(files.certificate, "a certificate in PEM");
   const OwnKey secret(
-      ::PEM_read_bio_PrivateKey(bio_of(key).get(), nullptr, give_no_password, nullptr),
+      ::PEM_read_bio_PrivateKey(bio_of(key).get(), nullptr, no_password, nullptr),
       ::EVP_PKEY_free);
   if (secret == nullptr) return wrong_file(files.key, "a private key in PEM, not encrypted");
   if (!is_key_of(key, certificate)) {

@@ -142,7 +142,7 @@ Result<Authority> make_authority(std::int64_t now_s) {
 Result<std::string> signing_certificate(const Authority& authority) {
   ASSIGN_OR_RETURN(const auto key,
                    from_pem(authority.key, ::PEM_read_bio_PrivateKey, "the CA's key"));
-  ASSIGN_OR_RETURN(PemObjects objects, read_pem(authority.certificate));
+  ASSIGN_OR_RETURN(PemObjects objects, parse_pem(authority.certificate));
   if (objects.certificates.empty())
     return fail(ErrorCode::kInvalidArgument, "reading the CA's certificate: found none in PEM");
   // One key may have several certificates. The one that ends last is the newest.
