@@ -1,5 +1,5 @@
-// A Service whose records change in the ways of bench/churn.py. It uses only the public headers of
-// 0.6.0, and obeys these lines on its input:
+// A Service whose records change in the ways of bench/churn.py. It uses only the public headers,
+// and obeys these lines on its input:
 //
 //   KIND FIRST COUNT BYTES DOUBLINGS CHOSEN SALT   commits a Step, in several transactions
 //   checkpoint

@@ -7,6 +7,7 @@
 #include "editlog/format/log_level.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/election_links.h"
+#include "varve/version.h"
 
 namespace varve {
 
@@ -28,12 +29,14 @@ class WriterWatch::Listening final : private ElectionVoice {
     wire::ReplicaInfo self;
     self.id = id_;
     self.name = "varve-bench";
-    self.level = newest_level();  // or a pair would make no ballot
+    self.version = VARVE_VERSION;
+    self.level = newest_level();
     self.role = wire::ReplicaRole::kUnfit;
     self.problem = "it only measures";
     return self;
   }
-  Task<wire::Answer> transfer(std::string) override {
+  Task<wire::Answer> transfer(std::string) override { return obey({}); }
+  Task<wire::Answer> obey(wire::ReplicaOrder) override {
     co_return wire::Answer(wire::Refusal::of(Error(ErrorCode::kNotActive, self().problem)));
   }
 

@@ -1,5 +1,5 @@
 // A tree of files with the guide's key and an index by id, for bench/namenode.py. It uses only the
-// public headers of 0.6.0. bench/peers/namenode has the same steps for HDFS.
+// public headers. bench/peers/namenode has the same steps for HDFS.
 //
 //   file_tree DIRECTORY fill   reads lines "d PATH" and "f PATH"; a file is created and closed
 //   file_tree DIRECTORY save   replays the log, and makes an image

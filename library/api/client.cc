@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <optional>
 #include <utility>
 
+#include "base/os_error.h"
 #include "base/result.h"
+#include "base/text/utf8.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/client/connected_client.h"
 #include "library/config/option_checks.h"

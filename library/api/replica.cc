@@ -76,7 +76,7 @@ RequestCounts LoopReplica::request_counts() const {
   return ask<RequestCounts>("request_counts",
                             [this]() -> kj::Promise<Result<RequestCounts>> {
                               return Result<RequestCounts>(replica_->counts());
-})
+                            })
       .value_or(RequestCounts());
 }
 
@@ -90,7 +90,7 @@ NamedHealth LoopReplica::health() const {
 
 Result<View> LoopReplica::view_in_reign(Epoch reign) {
   return ask<View>("view", [this, reign]() -> kj::Promise<Result<View>> {
-    ReplicaCore& core = core();
+    ReplicaCore& core = this->core();
     std::optional<View> view;
     if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
     return view ? Result<View>(*std::move(view)) : fail(reign_has_ended(reign));
@@ -129,7 +129,7 @@ Result<T> LoopReplica::ask_to_lead(const char* function, bool here,
   });
 }
 
-void LoopReplica::pump_leader_queue_ {
+void LoopReplica::pump_leader_queue() {
   if (has_core())
     core().pump();
   else

@@ -55,7 +55,7 @@ class ServingReplica final : public QueryTaker {
                  SubmitQueue& queue, PublishedView& published, StateMachine& machine,
                  Workers& query_workers, RoleEvents events);
   // Pending queries wait on the core, so they are ended before the core is destroyed.
-  ~ServingReplica() noexcept(false) override { close_requests(); }
+  ~ServingReplica() noexcept(false) { close_requests(); }
 
   // Loads the state, and begins to follow the log. If the journal supports elections, the replica
   // takes part in them from then on.
