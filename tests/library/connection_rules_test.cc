@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "journal/wire/node_connection.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/hand_end.h"
 #include "tests/library/sim_submitters.h"
@@ -217,12 +218,13 @@ TEST_F(ConnectionRules, U12_sessions_that_begin_together_get_their_heartbeats_ap
   EXPECT_NEAR((world().clock().now() - heard) / 1ms, 500, 495);
 }
 
-TEST_F(ConnectionRules, U12_a_client_of_0_3_0_gets_heartbeats_all_the_time_and_no_directory) {
+TEST_F(ConnectionRules, R46_a_client_that_is_too_old_is_told_so) {
   start("rm1");
   const auto hand = connect();
-  hand->send(submit_wire::Hello{{7, 7}});
-  EXPECT_FALSE(hand->next<submit_wire::Directory>());
-  EXPECT_EQ(count_heartbeats(*hand, 30), 30);
+  // Such a client leaves the number of the head at 0.
+  hand->channel().send(control_head(StreamKind::kRequest),
+                       submit_wire::encode(submit_wire::Hello{{7, 7}}));
+  EXPECT_THAT(hand->next<submit_wire::Refusal>().value().why.text(), HasSubstr("before 0.8.0"));
 }
 
 TEST_F(ConnectionRules, U12_a_client_that_waits_for_long_keeps_its_connections_to_standbys) {
@@ -262,22 +264,27 @@ TEST_F(ConnectionRules, U16_queries_use_the_connections_of_the_transactions) {
   EXPECT_EQ(client_->lines().answering().front().connection, client_->lines().leader()->connection);
 }
 
-TEST_F(ConnectionRules, U16_a_replica_of_0_3_0_gets_a_connection_for_each_purpose) {
+TEST_F(ConnectionRules, R46_a_replica_that_is_too_old_gets_no_transaction) {
   client_ = std::make_unique<SimClient>(world().machine("rm4"), std::nullopt);
   kj::Own<Listener> listener = world().wait(world().machine("rm1").network().listen("rm1:1"));
   client_->lines().add("rm1:1");
-  const submit_wire::Standing standing{{1, 1}, {}, Epoch{1}, TxId{9}, 1000};
-  HandEnd first(world(), world().wait(listener->accept()).stream);
-  EXPECT_TRUE(first.next<submit_wire::Hello>());
-  first.send(standing);
-  EXPECT_EQ(ask(), "no answer");
-  HandEnd second(world(), world().wait(listener->accept()).stream);
-  EXPECT_TRUE(second.next<submit_wire::QueryHello>());
-  second.send(standing);
-  EXPECT_TRUE(second.next<submit_wire::Queries>());
+  HandEnd replica(world(), world().wait(listener->accept()).stream);
+  replica.send(submit_wire::Standing{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});  // and no Directory
   client_->submit("a");
-  EXPECT_TRUE(first.next<submit_wire::Batch>());
-  EXPECT_FALSE(first.next<submit_wire::Heartbeat>(4500ms));
+  EXPECT_FALSE(replica.next<submit_wire::Batch>());
+  EXPECT_THAT(client_->lines().what_is_wrong(ReplicaConnections::Purpose::kSubmit),
+              HasSubstr("before 0.8.0"));
+}
+
+TEST_F(ConnectionRules, U16_a_client_that_gains_its_second_right_uses_it_without_a_restart) {
+  give_rights(true, false);
+  start_with_client();
+  ASSERT_EQ(ask(), "permission");
+  for (const char* host : {"rm1", "rm2"})
+    world().wait(server(host).set_roles({true, {"rm1", "rm2", "rm4"}, {"rm4"}, {}}));
+  world().run_for(3s);
+  EXPECT_EQ(ask(), "answered");
+  EXPECT_TRUE(writes_within(100ms));
 }
 
 TEST_F(ConnectionRules, U16_a_client_with_one_right_is_refused_only_the_other_purpose) {

@@ -26,7 +26,7 @@ class RmBesideNode : public SimQuorumRm {
   std::vector<std::string> own_files() { return disk().list(image_directory); }
   std::vector<std::string> nodes_files() { return disk().list("/journal/rm/images"); }
 
-  bool shares = true;  // false: as 0.5.0
+  bool shares = true;  // false: the replica keeps each image in its own directory
   HostImages* images = nullptr;
 
  private:

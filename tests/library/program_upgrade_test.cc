@@ -192,20 +192,6 @@ class OnAQuorum : public RollingUpgrade {
 };
 INSTANTIATE_TEST_SUITE_P(Kinds, OnAQuorum, ::testing::Values("quorum"), name_of_kind);
 
-TEST_P(OnAQuorum, R85_a_version_waits_for_a_node_that_has_not_told_its_level) {
-  start_all(kFirstBuild);
-  commit(a(), books::deposit(100));
-  cluster_.kill(3);
-  for (BooksReplica* one : {&c(), &b(), &a()}) start(*one, kBothVersions);
-  lead(a());
-  EXPECT_THAT(text_of_error(a().finalize()),
-              HasSubstr("needs feature version 4, and the journal node n3"));
-  cluster_.start(3);
-  rest();
-  ASSERT_EQ(text_of_error(a().finalize()), "");
-  expect_balances(101);
-}
-
 // One replica is enough for these.
 class NextBuild : public BooksReplicas {
  protected:

@@ -194,8 +194,8 @@ class SimServer final : public SimSubmitter {
   }
   bool runs() const { return started_.replica != nullptr; }
   ServingReplica& replica() { return *started_.replica; }
-  void ask(Query query) const { started_.replica->query({std::move(query)}); }
-  kj::Promise<void> set_roles(PeerRoles names) const {
+  void ask(Query query) { started_.replica->query({std::move(query)}); }
+  kj::Promise<void> set_roles(PeerRoles names) {
     return started_.replica->set_roles(std::move(names));
   }
   // Precondition: roles.io_threads is above 0.

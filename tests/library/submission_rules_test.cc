@@ -111,6 +111,7 @@ class SubmissionRules : public ::testing::Test {
     kj::Own<Listener> listener = world().wait(world().machine(host).network().listen(host + ":1"));
     client_->lines().add(host + ":1");
     auto hand = std::make_unique<HandEnd>(world(), world().wait(listener->accept()).stream);
+    hand->send(submit_wire::Directory{.serves_both = true});
     hand->send(Standing{journal, {}, reign, TxId{9}, 1000});
     world().run_for(10ms);
     return hand;

@@ -1,5 +1,4 @@
 // The rules of timers (timer-protocol.md) and of calls (submission-protocol.md), by name.
-#include "editlog/format/log_level.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/timers/countdown.h"
 #include "tests/library/crew_hosts.h"
@@ -319,18 +318,6 @@ TEST_F(TimerRules, a_reset_in_apply_removes_the_timers_from_the_countdown) {
   commit("lease", "later", 3000);
   until_expired("later");
   EXPECT_EQ(crew::text_of(state().items), "later=1 ");
-}
-
-TEST_F(TimerRules, only_a_timer_raises_the_level_of_the_log) {
-  const auto level = [this] {
-    auto survey = survey_replicas(world().machine("rm4").seams(), cluster.url());
-    pass(1s);
-    return level_of(survey->findings().configuration);
-  };
-  commit("put", "x");
-  EXPECT_LT(level(), kTimersLevel);
-  commit("lease", "w", 9000);
-  EXPECT_EQ(level(), kTimersLevel);
 }
 
 TEST_F(TimerRules, a_program_without_the_set_stops_as_outdated) {

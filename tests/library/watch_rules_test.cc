@@ -242,27 +242,6 @@ TEST_F(WatchRules, W6_a_watch_costs_nothing_at_the_replica_that_it_has_left) {
   EXPECT_THAT(heard_, ElementsAre("", "b=1 "));
 }
 
-TEST_F(WatchRules, W6_a_long_pause_of_the_replica_ends_the_requests_that_nobody_cancels) {
-  using submit_wire::QueryAnswers;
-  for (const std::size_t host : {1U, 2U}) kill((leader() + host) % 3);
-  SimMachine& pausing = machine(leader());
-  HandEnd old_client(
-      world(),
-      world().wait(world().machine("rm4").network().connect(servers.at(leader())->roles.listen)));
-  const std::string question = crew::request("page", "b");
-  old_client.send(submit_wire::QueryHello{});
-  old_client.send(submit_wire::Queries{
-      {{1, Latest(), as_bytes(question), submit_wire::Queries::Kind::kRepeatingWatch}}});
-  ASSERT_TRUE(old_client.next<QueryAnswers>().value().all.at(0).answer);
-  pausing.suspend();
-  pass(2500ms);
-  pausing.resume();
-  const QueryAnswers last = old_client.next<QueryAnswers>().value();
-  EXPECT_THAT(last.all.at(0).answer.error().text(), ::testing::HasSubstr("has paused"));
-  change("put", "b", 1);
-  EXPECT_FALSE(old_client.next<QueryAnswers>());
-}
-
 TEST_F(WatchRules, W6_a_short_pause_of_the_replica_moves_no_watch) {
   watch("page", "b");
   SimMachine& pausing = machine(leader());

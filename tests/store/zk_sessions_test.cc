@@ -171,8 +171,6 @@ TEST_F(ZkServers, a_comment_is_no_login) {
               is_store_error("permission", "does not hold USER:PASSWORD"));
   store_ = with_login_file("# USER:PASSWORD\r\n\r\nvarve:dummy\r\n  # old:dummy\r\n").value();
   EXPECT_THAT(store_->problems(), ::testing::IsEmpty());
-  servers_[0].code = -102;
-  EXPECT_THAT(call(), is_store_error("permission", "took the comment"));
 }
 
 TEST_F(ZkServers, a_second_login_is_a_problem) {

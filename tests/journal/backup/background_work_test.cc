@@ -415,22 +415,6 @@ TEST(WorkOfOlderVersions, is_unknown_and_makes_nobody_look_good_or_bad) {
   EXPECT_EQ(diagnosis.findings().at(0).verdict, Severity::kUnknown);
 }
 
-TEST(WorkOfOlderVersions, is_taken_from_the_node_that_passes_it_on) {
-  const wire::ReplicaInfo whole =
-      teller_of("rm1", {backup_that_is(BackgroundWork::State::kFailing)});
-  wire::ReplicaInfo cut = teller_of("rm1", {});
-  cut.applied = TxId{9};
-  NodeFinding older{.address = "n1:8485", .replicas = {cut}};
-  NodeFinding newer{.address = "n2:8485", .replicas = {whole}};
-  older.state.emplace().disk = Uuid{1, 1};
-  newer.state.emplace().disk = Uuid{2, 1};
-  for (int order = 0; order < 2; ++order) {
-    const ReplicaFindings found = find_replicas(judge_answers("rm", {older, newer}));
-    EXPECT_EQ(found.replicas.at(0).info.background, whole.background);
-    std::swap(older.address, newer.address);
-  }
-}
-
 TEST(WorkOfLaterVersions, is_passed_over) {
   const BackgroundWork known{BackgroundWork::Kind::kArchive, BackgroundWork::State::kFailing, "x"};
   const std::string bytes = wire::encode(

@@ -28,6 +28,22 @@ struct Bystander final : ElectionVoice {
   std::string release = "0.8.0";
 };
 
+TEST(ElectionLinks, R46_the_nodes_refuse_a_replica_that_is_too_old) {
+  SimCluster cluster;
+  cluster.start_all();
+  cluster.format();
+  const auto is_listed = [&cluster](const char* release) {
+    Bystander voice;
+    voice.release = release;
+    const ElectionLinks links(cluster.client(), cluster.copy(1).identity(), {"n1:8485"}, voice);
+    cluster.world().run_for(1s);
+    return !links.replicas().empty();
+  };
+  EXPECT_FALSE(is_listed("0.0.9"));
+  EXPECT_TRUE(is_listed("0.8.0"));
+  EXPECT_TRUE(is_listed("0.10.0"));
+}
+
 TEST(ElectionLinks, R78_a_learner_with_an_old_log_leads_no_replica_away_from_the_members) {
   SimCluster cluster;
   SimWorld& world = cluster.world();

@@ -39,7 +39,7 @@ ReplicaInfo some_replica() {
   replica.level = 2;
   replica.reach = {std::chrono::microseconds(300), wire::Reach::kNever, 5};
   replica.told_us = 77;
-  replica.readiness = {Readiness::AsWriter::kRefused, {{{17, 18}, 19}}, true, 20, 21, 22, 23};
+  replica.readiness = {Readiness::AsWriter::kRefused, {{{17, 18}, 19}}, true, 20, 21, 22};
   replica.health = {{{wire::ReplicaDisk::Use::kImages, "/images", 24, 25, 26}}, 27, 28, "full"};
   return replica;
 }

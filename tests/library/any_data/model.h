@@ -5,6 +5,7 @@
 #include <cmath>
 #include <set>
 
+#include "library/records/check_record.h"
 #include "tests/library/any_data/program.h"
 
 namespace varve::any_data {

@@ -57,7 +57,7 @@ class Site {
   }
   // The node has the image then.
   Result<TxId> checkpoint(SimServer& server) {
-    ASSIGN_OR_RETURN(const TxId image, world().wait(server.replica().checkpoint()));
+    ASSIGN_OR_RETURN(const TxId image, world().wait(server.replica().core().checkpoint()));
     for (int i = 0; i < 100; ++i, world().run_for(std::chrono::milliseconds(50)))
       if (cluster_.copy(1).images().newest() == image) return image;
     return fail(ErrorCode::kNotFound, world().log_lines().back());

@@ -257,7 +257,6 @@ TEST_F(MapSlips, a_range_runs_backwards_in_pages) {
   EXPECT_EQ(next, 0U);
 }
 
-// These keys have compiled with 0.5.0.
 struct ExplicitId {
   explicit ExplicitId(long given = 0) : number(given) {}
   auto operator<=>(const ExplicitId&) const = default;

@@ -50,7 +50,7 @@ static_assert(!detail::owns_its_bytes<std::pair<int, Bytes>>());
 static_assert(!detail::owns_its_bytes<capnp::Data::Reader>());
 static_assert(!detail::owns_its_bytes<std::optional<capnp::Text::Reader>>());
 static_assert(!detail::owns_its_bytes<std::vector<std::string_view>>());
-// 0.6.0 takes such a key, and its view may point to a constant.
+// The view in such a key may point to a constant.
 static_assert(detail::owns_its_bytes<std::variant<int, std::string_view>>());
 static_assert(!detail::owns_its_bytes<capnp::List<capnp::Text>::Reader>());
 static_assert(!detail::owns_its_bytes<Item::Reader>());

@@ -54,7 +54,7 @@ class RecordRanges : public ::testing::Test, public RecordState<warehouse::Chang
                 std::ranges::forward_range<const decltype(by_small_)> &&
                 std::ranges::forward_range<decltype(items_)::Range> &&
                 std::ranges::borrowed_range<decltype(items_)::Ranged>);
-  // A program may recurse in a loop over a range, as deeply as with 0.7.0.
+  // A program may recurse in a loop over a range, so the range must stay small.
   static_assert(sizeof(decltype(items_)::Ranged) + sizeof(decltype(items_)::Ranged::Iterator) <=
                 800);
 };

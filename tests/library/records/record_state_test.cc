@@ -10,6 +10,7 @@
 #include <string>
 #include <thread>
 
+#include "library/records/check_record.h"
 #include "tests/library/records/memory_image.h"
 #include "tests/library/records/warehouse.h"
 
@@ -188,7 +189,7 @@ TEST(RecordState, finds_by_text_of_a_record) {
 
 TEST(RecordState, refuses_what_is_no_transaction_of_its_schema) {
   const Warehouse state;
-  EXPECT_FALSE(state.validate({}));
+  EXPECT_FALSE(state.validate(Bytes()));
   EXPECT_TRUE(
       state.validate(make_message<Change>([](auto change) { change.setRemoveItem(1); }).bytes()));
 }

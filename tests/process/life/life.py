@@ -31,7 +31,7 @@ def parse_arguments():
     parser.add_argument("--events", help=f"only these, such as {story.SHORT}. The readers run at "
                         f"each comma and at the end. All events: {', '.join(story.EVENTS)}")
     parser.add_argument("--record", action="store_true",
-                        help="write what the programs print into the record of release 0.3.0")
+                        help="write what the programs print into released.txt")
     parser.add_argument("--founder", type=Path, metavar="BIN",
                         help="an older release, whose varve writes the cluster's folder")
     parser.add_argument("--keep", action="store_true", help="keep the files and the logs")
@@ -93,7 +93,7 @@ def live(arguments, failures, at_exit):
     if arguments.record:
         record.save(life)
     elif missing := record.missing(life):
-        failures.add("the programs print all that release 0.3.0 printed", f"missing:\n{missing}")
+        failures.add("the programs print all that the last release printed", f"missing:\n{missing}")
 
 
 def main():

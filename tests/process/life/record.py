@@ -1,4 +1,4 @@
-"""What release 0.3.0 prints in each life: JSON keys and their types, metrics, exit statuses.
+"""What the last release prints in each life: JSON keys and their types, metrics, exit statuses.
 
 A fact is a source and a word, such as ("ha status --json .replicas[]", "name:text").
 """
@@ -7,9 +7,9 @@ import re
 import textwrap
 from pathlib import Path
 
-FILE = Path(__file__).with_name("release-0.3.0.txt")
+FILE = Path(__file__).with_name("released.txt")
 HEAD = """\
-# What release 0.3.0 (f437f8b3) prints in the lives that each section names. Every later build must
+# What the last release prints in the lives that each section names. Every later build must
 # print all of it. `life.py --record` writes this file; README.md says how to read it.
 """
 TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object",

@@ -62,7 +62,6 @@ TEST_F(ImageRules, a_deleted_image_allows_no_purge) {
   EXPECT_EQ(start_of(1), TxId{0});
 }
 
-// A leader up to 0.6.0 asks for room only in this way.
 TEST_F(ImageRules, a_purge_up_to_the_newest_image_takes_the_older_one_from_a_full_node) {
   HandWriter one = begun({1});
   const std::vector<LogPosition> places = segments(one, {1});

@@ -332,14 +332,5 @@ TEST_F(WriterOfAPair, history_6_the_partner_returns_only_after_older_holds) {
   EXPECT_EQ(voters(), 2u);
 }
 
-TEST_F(WriterOfAPair, R66_names_no_ballot_while_a_node_cannot_read_it) {
-  add_pair();
-  reign_.configuration.level = 0;
-  begin();
-  for (int round = 0; round < 3; ++round) prove({1, 2});
-  EXPECT_EQ(writer_->configuration(), reign_.configuration);
-  EXPECT_THAT(arbiter_.view().problem, ::testing::HasSubstr("upgrade n1:8485, n2:8485"));
-}
-
 }  // namespace
 }  // namespace varve

@@ -399,18 +399,6 @@ TEST_F(HealthTest, R93_a_doctor_without_the_right_to_submit_finds_no_problem) {
                               Not(HasSubstr("problem "))));
 }
 
-TEST_F(HealthTest, R93_an_older_standby_is_not_proved_and_needs_a_majority_of_its_connections) {
-  start_on_nodes(2);
-  StandbyProof proof(findings());
-  ReplicaFindings found = findings();
-  FoundReplica& standby = found.replicas.back();
-  standby.info.readiness = {};
-  EXPECT_FALSE(found.can_take_over(standby.info));
-  EXPECT_EQ(proof.judge(found, standby, found.redundancy()).end, StandbyProof::End::kUntold);
-  standby.disks.resize(1);
-  EXPECT_EQ(proof.judge(found, standby, found.redundancy()).end, StandbyProof::End::kFailed);
-}
-
 // --- Disks. No transaction is submitted. ---
 
 class BadDisk : public HealthTest, public ::testing::WithParamInterface<const char*> {

@@ -85,14 +85,13 @@ TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
   const auto warnings = [](std::uint8_t percent) {
     ClusterState state;
     state.found = voters_ending_at({5, 5, 5});
-    state.found.replicas.emplace_back().info.readiness = {.memory_percent = percent};
+    state.found.replicas.emplace_back().info.health = {.memory_bytes = percent, .memory_limit_bytes = 100};
     Diagnosis diagnosis;
     judge_cluster(state, diagnosis);
     return std::ranges::count(diagnosis.findings(), "memory", &DoctorFinding::check);
   };
   EXPECT_EQ(warnings(79), 0);
   EXPECT_EQ(warnings(80), 1);
-  EXPECT_EQ(warnings(0), 0) << "an older replica tells nothing";
 }
 
 TEST(ClusterJudge, warns_of_leases_that_end_late) {
@@ -112,19 +111,6 @@ TEST(ClusterJudge, calls_a_write_fine_only_when_a_majority_has_stored_one) {
   EXPECT_EQ(verdict_on_write({6, 5, 5}, ""), Severity::kProblem);
   EXPECT_EQ(verdict_on_write({5, 5, 5}, "no right"), Severity::kUnknown);
   EXPECT_EQ(verdict_on_write({6, 6, 6}, "no right"), Severity::kFine) << "others have written";
-}
-
-TEST(ClusterJudge, takes_the_verdict_of_an_older_node_from_its_status) {
-  QuorumFindings copies;
-  copies.nodes.resize(2);
-  for (NodeFinding& node : copies.nodes) {
-    node.state.emplace();
-    node.details = R"({"not_ready":["full","failed"]})";
-  }
-  copies.nodes[1].verdict = "";  // a newer node, whose replica is not ready
-  add_old_verdicts(copies);
-  EXPECT_EQ(copies.nodes[0].problem, "full; failed");
-  EXPECT_EQ(copies.nodes[1].problem, "");
 }
 
 TEST(ClusterJudge, R99_a_page_counts_no_node_that_cannot_store) {

@@ -15,9 +15,8 @@ namespace varve {
 namespace {
 
 using ::testing::HasSubstr;
-using ::testing::Not;
 
-// rm1 is in trouble, rm2 is well, and rm3 has the report of 0.7.0.
+// rm1 is in trouble, rm2 is well, and rm3 is short of memory.
 ReplicaFindings replicas_of_mixed_health() {
   ReplicaFindings found;
   found.journal = "rm";
@@ -25,7 +24,7 @@ ReplicaFindings replicas_of_mixed_health() {
   found.replicas[0].info.health = {.disks = {{wire::ReplicaDisk::Use::kJournal, "/j", 1, 900, 10}},
                                    .write_problem = "no room"};
   found.replicas[1].info.health = {.memory_bytes = 1, .memory_limit_bytes = 9};
-  found.replicas[2].info.readiness.memory_percent = 90;
+  found.replicas[2].info.health = {.memory_bytes = 90, .memory_limit_bytes = 100};
   return found;
 }
 
@@ -58,7 +57,6 @@ TEST(HealthOfReplicas, the_status_has_them_as_text_as_json_and_as_metrics) {
   EXPECT_THAT(metrics.text(), HasSubstr(R"(replica="rm1",problem="writes_refused"} 1)"));
   EXPECT_THAT(metrics.text(), HasSubstr(R"(replica="rm2",problem="writes_refused"} 0)"));
   EXPECT_THAT(metrics.text(), HasSubstr(R"(replica="rm3",problem="memory_nearly_full"} 1)"));
-  EXPECT_THAT(metrics.text(), Not(HasSubstr(R"(replica="rm3",problem="writes_refused")")));
 }
 
 }  // namespace

@@ -28,11 +28,9 @@ TEST(RevocationChecks, name_each_server_that_lacks_what_another_process_has_revo
   const TrustSurvey survey{one,
                            {{"new", "", both},
                             {"late", "", one},
-                            {"of 0.3.0", "", std::optional<Trust>()},
                             {"silent", "", fail(ErrorCode::kIo, "no answer")}}};
   EXPECT_EQ(verdicts_on_trust(survey), (TrustVerdicts{{"new", Severity::kFine},
                                                       {"late", Severity::kProblem},
-                                                      {"of 0.3.0", Severity::kProblem},
                                                       {"silent", Severity::kUnknown},
                                                       {"this program", Severity::kWarning}}));
 }

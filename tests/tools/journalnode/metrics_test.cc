@@ -32,7 +32,7 @@ std::vector<std::string> lines_of(const std::string& text) {
 TEST(Metrics, show_the_node_and_each_journal) {
   const std::string text = metrics(testing::healthy_node());
   for (const char* line : {
-           "varve_journal_node_info{name=\"j1\",address=\"j1.example.com:8485\",version=\"0.1.0\","
+           "varve_journal_node_info{name=\"j1\",address=\"j1.example.com:8485\",version=\"1.2.3\","
            "boot="
            "\"0000000000000001000000000000b007\"} 1\n",
            "varve_journal_node_ready 1\n",

@@ -61,7 +61,7 @@ TEST(OptionTable, shortens_a_time_that_the_clock_cannot_count) {
 }
 
 // A spelling follows from the name of a field, so a renamed field would change it unnoticed.
-TEST(OptionTable, keeps_the_keys_of_release_0_3_0) {
+TEST(OptionTable, keeps_the_released_keys) {
   std::istringstream keys(
       "dir listen http http_names name log.segment_bytes log.prepared_segments "
       "log.disk_reserve_bytes log.mark_delay_ms log.direct_io limits.connections_max "

@@ -59,7 +59,7 @@ inline wire::ReplicaInfo sample_replica(const std::string& name,
 
 inline NodeStatus empty_node() {
   NodeStatus node;
-  node.version = "0.1.0";
+  node.version = "1.2.3";
   node.name = "j1";
   node.address = "j1.example.com:8485";
   node.directory = "/var/lib/varve";

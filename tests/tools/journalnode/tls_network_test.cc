@@ -519,7 +519,7 @@ TEST_F(TlsNetworkTest, tells_which_lists_it_has_in_use) {
   EXPECT_TRUE(reaches_server(*client_)) << "the listener has handed a question over";
 }
 
-TEST_F(TlsNetworkTest, knows_a_server_that_is_too_old_to_tell_its_lists) {
+TEST_F(TlsNetworkTest, fails_to_learn_the_lists_of_a_server_that_tells_none) {
   const std::shared_ptr<SSL_CTX> old(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
   const TlsFiles files = certificates().files("j1");
   ASSERT_EQ(::SSL_CTX_use_certificate_chain_file(old.get(), files.certificate.c_str()), 1);
@@ -529,7 +529,7 @@ TEST_F(TlsNetworkTest, knows_a_server_that_is_too_old_to_tell_its_lists) {
   auto plain = world_.wait(world_.network().listen(kAddress));
   auto asking = client_->trust_of(kAddress).eagerlyEvaluate(nullptr);
   const Accepted silent = world_.wait(accept_tls(*old, world_.wait(plain->accept()).stream));
-  EXPECT_FALSE(world_.wait(kj::mv(asking)).value().has_value());
+  EXPECT_FALSE(world_.wait(kj::mv(asking)));
 }
 
 // Each release has served with such a certificate.

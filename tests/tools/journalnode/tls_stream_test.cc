@@ -179,7 +179,7 @@ class TlsStreamTest : public ::testing::Test {
     });
     SSL_set_msg_callback_arg(peer_.get(), &key_updates_);
   }
-  // As servers of release 0.2.0 do.
+  // As the servers of other programs do.
   void let_peer_send_tickets() {
     const unsigned char name = 1;
     ::SSL_set_session_id_context(peer_.get(), &name, 1);
