@@ -25,7 +25,7 @@ LOOP = "varve-loop"
 SHAPES = ((1, 64), (100, 1000), (1000, 1000))  # connections, and requests in flight
 REQUESTS = ("write", "read", "renewal", "watch")
 LEASES = 10_000
-# The loop's time with two threads, in times that of 0.7.0.
+# The loop's time with two threads, in times that of the commit 48f63ec, which has no I/O threads.
 GOALS = {("write", 1000): 0.2, ("write", 100): 0.5, ("read", 1000): 0.1, ("renewal", 1000): 0.1}
 
 

@@ -78,12 +78,8 @@ Result<ZkLogin> read_zk_login() {
   for (std::string line; login.problem.empty() && std::getline(lines, line);) {
     ++number;
     line.erase(line.find_last_not_of(" \t\r") + 1);
-    if (line.empty()) continue;
-    if (line[line.find_first_not_of(" \t\r")] == '#') {
-      if (number == 1 && line.find(':') != std::string::npos)
-        login.advice +=
-            ". Varve up to 0.3.0 took the comment in the file's first line as the login";
-    } else if (login.digest.empty()) {
+    if (line.empty() || line[line.find_first_not_of(" \t\r")] == '#') continue;
+    if (login.digest.empty()) {
       login.digest = line;
       if (has_more_than_a_login(line))
         login.problem = fmt::format(
