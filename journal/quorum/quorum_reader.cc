@@ -137,7 +137,7 @@ Task<Result<void>> QuorumReader::ensure_stream(std::chrono::nanoseconds until) {
   while (true) {
     std::string problems;
     bool purged_everywhere = true;
-    bool forbidden_everywhere = true;
+    std::size_t forbidding = 0;
     const std::vector<std::string> addresses = members_.addresses();
     for (std::size_t asked = 0; asked < addresses.size(); ++asked) {
       const std::string address = addresses[next_member_ % addresses.size()];
@@ -159,8 +159,7 @@ Task<Result<void>> QuorumReader::ensure_stream(std::chrono::nanoseconds until) {
       }
       const bool is_missing = opened.error().code() == ErrorCode::kNotFound;
       purged_everywhere = purged_everywhere && is_missing;
-      forbidden_everywhere =
-          forbidden_everywhere && opened.error().code() == ErrorCode::kPermission;
+      if (opened.error().code() == ErrorCode::kPermission) ++forbidding;
       // A removed node may know the new members. A node that has purged knows the new start.
       if (opened.error().code() == ErrorCode::kRefused || is_missing)
         co_await members_.look_at(address);
@@ -171,7 +170,8 @@ Task<Result<void>> QuorumReader::ensure_stream(std::chrono::nanoseconds until) {
         purged_ = opened.error();
       ++next_member_;
     }
-    if (forbidden_everywhere)
+    // A member that is down would refuse this reader too, so a majority decides.
+    if (2 * forbidding > addresses.size())
       co_return fail(ErrorCode::kPermission,
                      fmt::format("reading the log after txid {}:{}", at_.txid.value, problems));
     // A member that does not answer may still have the frames. We wait for it, but not for ever:

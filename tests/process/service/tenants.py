@@ -173,7 +173,7 @@ class Tenants(Stage):
         self.submit(ANN, {"spoilImages": False})
 
         self.kill(leader)
-        self.sweep()
+        self.assertNotIn("waiting until", self.sweep()["log follow",])
         self.start(leader)
         self.leader()
 
