@@ -126,6 +126,7 @@ void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked) {
                             ? findings.ambiguity->text()
                             : fmt::format("its journal is of namespace {}, not {}",
                                           to_hex(state.namespace_id), to_hex(namespace_id));
+      finding.is_foreign = !findings.ambiguity;
       finding.state.reset();
       continue;
     }

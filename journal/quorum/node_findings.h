@@ -39,6 +39,7 @@ struct NodeFinding {
   // judge_answers() fills these.
   std::optional<Member> member{};  // in the newest configuration, by address
   std::string problem{};           // why there is no state, or why the copy cannot be used
+  bool is_foreign = false;         // its copy is of another journal than the one that is meant
 };
 
 struct QuorumFindings {

@@ -257,7 +257,10 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
 }
 
 bool ReplicaConnections::is_journal_replaced() const {
-  const auto is_foreign = [this](const Line& line) { return line.standing && !is_of_journal(line); };
+  if (nodes_are_foreign_) return true;
+  const auto is_foreign = [this](const Line& line) {
+    return line.standing && !is_of_journal(line);
+  };
   return !journal_.is_nil() && 2 * std::ranges::count_if(lines_, is_foreign) > std::ssize(lines_);
 }
 

@@ -91,6 +91,8 @@ class ReplicaConnections {
   // While this is set, the replicas that the user has named do not decide the namespace, because
   // the journal's nodes will.
   void set_awaits_nodes(bool awaits);
+  // Whether most nodes of the address have another journal now.
+  void set_nodes_are_foreign(bool are_foreign) { nodes_are_foreign_ = are_foreign; }
 
   // No connected replica can answer a query. A balancer's address is dialled again (U17).
   void try_other_replicas();
@@ -107,7 +109,7 @@ class ReplicaConnections {
   std::vector<Leading> answering();
   // The channel of this connection, also while its replica is silent. Null: it has ended.
   StreamChannel* channel_of(std::uint64_t connection);
-  // Most known replicas belong to another journal now, as after a restore.
+  // Most nodes, or most known replicas, belong to another journal now, as after a restore.
   bool is_journal_replaced() const;
   // Why no replica serves the purpose. kPermission: the replicas refuse this client, and waiting
   // will not help.
@@ -197,6 +199,7 @@ class ReplicaConnections {
   Seams seams_;
   Uuid journal_;
   bool awaits_nodes_ = false;
+  bool nodes_are_foreign_ = false;
   std::optional<Error> ambiguity_;  // why the named replicas have not decided the namespace
   const Uuid submitter_;
   std::optional<Purpose> first_purpose_;

@@ -1,5 +1,6 @@
 #include "library/client/replica_search.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -87,6 +88,8 @@ Task<void> ReplicaSearch::ask_journal() {
       lines_.set_listed(replicas_in(findings));
       lines_.keep_to(findings.namespace_id);
     }
+    const auto foreign = std::ranges::count_if(findings.nodes, &NodeFinding::is_foreign);
+    lines_.set_nodes_are_foreign(2 * foreign > std::ssize(findings.nodes));
     if (findings.refusal && findings.refusal->code() == ErrorCode::kPermission)
       lines_.set_refusal(*findings.refusal);
     if (!survey->has_heard_all()) continue;
