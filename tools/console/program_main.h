@@ -43,11 +43,7 @@ inline void begin_program(CLI::App& app) {
 }
 
 // The text for a command line that the parser has refused.
-inline std::string complaint_of(const CLI::ParseError& wrong,
-                                const std::vector<std::string>& words) {
-  for (const std::string& word : words)
-    if (word == "--lease" || word.starts_with("--lease="))
-      return "--lease has a new name: write --election-timeout";
+inline std::string complaint_of(const CLI::ParseError& wrong) {
   // CLI11 names the largest double as the upper bound of a positive number: 309 digits.
   const std::string text = wrong.what();
   const std::size_t bounds = text.find(" not in range 0.000000 to 1797");
@@ -89,8 +85,7 @@ inline int parse_and_run(CLI::App& app, const Command& chosen, int argc, const c
     std::string path = app.get_name();
     for (const CLI::App* at = &app; !at->get_subcommands().empty(); path += " " + at->get_name())
       at = at->get_subcommands().front();
-    std::cerr << app.get_name() << ": " << complaint_of(wrong, *words) << " (see " << path
-              << " --help)\n";
+    std::cerr << app.get_name() << ": " << complaint_of(wrong) << " (see " << path << " --help)\n";
     return kExitUsage;
   }
   return json_lines ? run_with_json_lines(chosen) : chosen();
