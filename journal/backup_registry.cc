@@ -193,13 +193,11 @@ std::string encode_backup_entries(const BackupEntries& entries) {
 std::optional<BackupEntries> decode_backup_entries(std::string_view text) {
   BackupEntries entries;
   while (!text.empty()) {
-    const std::size_t digest = text.find("\ndigest ");
-    const std::size_t end = digest == std::string_view::npos ? digest : text.find('\n', digest + 1);
-    if (end == std::string_view::npos || entries.size() == kBackupEntriesMax) return std::nullopt;
-    std::optional<BackupEntry> entry = decode_entry(text.substr(0, end + 1));
+    const std::optional<std::string_view> sealed = take_sealed(text);
+    if (!sealed || entries.size() == kBackupEntriesMax) return std::nullopt;
+    std::optional<BackupEntry> entry = decode_entry(*sealed);
     if (!entry) return std::nullopt;
     entries.push_back(*std::move(entry));
-    text.remove_prefix(end + 1);
   }
   return entries;
 }

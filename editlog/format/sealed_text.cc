@@ -33,6 +33,16 @@ std::optional<std::string_view> sealed_lines(std::string_view text) {
   return above;
 }
 
+std::optional<std::string_view> take_sealed(std::string_view& texts) {
+  const std::size_t last_line = texts.find("\ndigest ");
+  if (last_line == std::string_view::npos) return std::nullopt;
+  const std::size_t end = texts.find('\n', last_line + 1);
+  if (end == std::string_view::npos) return std::nullopt;
+  const std::string_view first = texts.substr(0, end + 1);
+  texts.remove_prefix(first.size());
+  return first;
+}
+
 std::optional<std::string_view> take_line(std::string_view& text, std::string_view key) {
   const std::size_t end = text.find('\n');
   if (!text.starts_with(key) || end == std::string_view::npos || end < key.size())

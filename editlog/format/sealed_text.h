@@ -19,6 +19,9 @@ namespace varve {
 std::string seal_lines(std::string lines);
 // The lines above that of the digest; nullopt when the digest does not hold.
 std::optional<std::string_view> sealed_lines(std::string_view text);
+// Takes the first of several sealed texts off the front of `texts`, with the line of its digest.
+// nullopt: there is no such line.
+std::optional<std::string_view> take_sealed(std::string_view& texts);
 
 // Takes "<key><value>\n" off the front of `text`; nullopt: it begins with something else.
 std::optional<std::string_view> take_line(std::string_view& text, std::string_view key);
