@@ -107,8 +107,7 @@ class UpgradeTest : public ::testing::Test {
 };
 
 TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
-  EXPECT_THAT(ha({"finalize-upgrade"}).output, HasSubstr("the log has feature version 4 now"));
-  EXPECT_THAT(ha({"finalize-upgrade"}).output, HasSubstr("feature version 4, the newest"));
+  EXPECT_THAT(ha({"finalize-upgrade"}).output, HasSubstr("feature version 5, the newest"));
   for (int node = 0; node < 3; ++node) replace_node(node);
   replace_replica(0);
   replace_replica(1);
