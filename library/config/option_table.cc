@@ -252,8 +252,7 @@ std::vector<OptionRow> make_option_table() {
        "Or after this much log; 0: no bound."},
       {{FIELD(engine.checkpoint_interval)}, time_range(), "Or after this time; 0: no bound."},
       {{FIELD(engine.checkpoint_waits_for_growth)}, kTrueOrFalse,
-       "The first two bounds count only when the log has outgrown the last image. Set it for a "
-       "large state."},
+       "The first two bounds count only when the log has outgrown the last image."},
       {{FIELD(engine.images_kept)}, {"images", 1, 100}, "Older images are removed."},
       {{FIELD(engine.extra_transactions_kept)}, {"transactions"},
        "Log that stays before the oldest image. The smallest of these three bounds counts."},
