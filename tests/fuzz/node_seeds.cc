@@ -6,6 +6,7 @@
 #include "editlog/format/control.h"
 #include "editlog/format/slots.h"
 #include "journal/wire/stream_head.h"
+#include "varve/version.h"
 
 namespace varve::fuzz {
 
@@ -100,6 +101,7 @@ wire::ReplicaInfo seed_replica(wire::ReplicaRole role) {
   wire::ReplicaInfo replica;
   replica.id = {6, 6};
   replica.name = "rm1";
+  replica.version = VARVE_VERSION;
   replica.role = role;
   replica.epoch = kSeedEpoch;
   replica.successor = {7, 7};

@@ -14,7 +14,7 @@
 namespace varve {
 namespace {
 
-TEST(GoldenLease, a_node_opens_it_whole_and_a_writer_goes_on) {
+TEST(GoldenLease, R46_a_node_opens_it_whole_and_a_leader_raises_its_level) {
   SimCluster cluster(2, 1);
   SimDisk& disk = cluster.machine(1).disk();
   disk.add_directory("/journal/rm");
@@ -27,10 +27,13 @@ TEST(GoldenLease, a_node_opens_it_whole_and_a_writer_goes_on) {
   cluster.start(1);
   EXPECT_EQ(lease_of(cluster.copy(1).log()->start().configuration), std::chrono::seconds(10));
 
+  const std::string& stored = cluster.copy(1).log()->configuration().bytes;
+  EXPECT_EQ(level_of(decode_configuration(as_bytes(stored)).value()), 2u);
+
   SimWriter writer(cluster);
   ASSERT_TRUE(writer.open());
   ASSERT_TRUE(writer.reign());
-  EXPECT_EQ(level_of(writer.quorum().configuration()), 2u);
+  EXPECT_EQ(level_of(writer.quorum().configuration()), kBaseLevel);
   EXPECT_EQ(writer.quorum().configuration().lease_ms, 300u);
   ASSERT_TRUE(writer.append_and_wait("today"));
   EXPECT_THAT(writer.read_all(), ::testing::ElementsAre("under 10 s", "under 300 ms", "today"));

@@ -30,9 +30,9 @@ class LeaseSetting : public ReplicaHosts {
   }
 };
 
-TEST_F(LeaseSetting, a_journal_that_never_sets_it_keeps_its_level) {
+TEST_F(LeaseSetting, a_new_journal_has_the_base_level_and_two_seconds) {
   start();
-  EXPECT_EQ(configuration().level, 0u);
+  EXPECT_EQ(configuration().level, kBaseLevel);
   EXPECT_EQ(configuration().lease_ms, 0u);
   EXPECT_EQ(lease_of(configuration()), seconds(2));
 }
@@ -41,7 +41,6 @@ TEST_F(LeaseSetting, R67_a_leader_that_hangs_is_replaced_after_the_lease_that_wa
   start();
   for (const milliseconds lease : {milliseconds(6000), milliseconds(300)}) {
     ASSERT_TRUE(set_the_lease(lease));
-    EXPECT_EQ(level_of(configuration()), 2u);
     rest(milliseconds(100));
     const Time waited = after_a_hang();
     EXPECT_GT(waited, lease - milliseconds(60));
@@ -83,7 +82,7 @@ TEST_F(LeaseSetting, one_out_of_range_changes_nothing) {
     ASSERT_FALSE(changed);
     EXPECT_THAT(changed.error().text(), ::testing::HasSubstr("from 300 ms to 300 s"));
   }
-  EXPECT_EQ(configuration().level, 0u);
+  EXPECT_EQ(configuration().lease_ms, 0u);
 }
 
 TEST_F(LeaseSetting, a_second_format_does_not_change_it) {

@@ -148,6 +148,7 @@ TEST_F(ReplicaTest, recovers_from_an_image_and_the_log_behind_it) {
 
 TEST_F(ReplicaTest, checkpoints_by_itself_and_purges_behind_the_oldest_image_kept) {
   rm_.options.checkpoint_transactions = 400;
+  rm_.options.checkpoint_waits_for_growth = false;
   rm_.options.extra_transactions_kept = 0;
   start();
   for (int i = 0; i < 60; ++i) {

@@ -88,6 +88,12 @@ TEST_F(ServiceTest, names_the_line_of_what_is_wrong) {
   EXPECT_EQ(ServiceOptions::read(directory_.path("absent")).error().code(), ErrorCode::kIo);
 }
 
+TEST_F(ServiceTest, a_start_patience_of_0_means_one_attempt_also_in_a_file) {
+  const std::string journal = "journal = 'file:///d/journal'\n";
+  EXPECT_EQ(small(journal).replica.start_patience, std::chrono::milliseconds::max());
+  EXPECT_EQ(small(journal + "replica.start_patience_ms = 0").replica.start_patience.count(), 0);
+}
+
 TEST_F(ServiceTest, has_a_node_only_where_one_is_needed) {
   const ServiceOptions quorum = small(
       "dir = '/d'\nname = 'one'\njournal = 'quorum://a:1/b'\nlimits.connections_max = 9\n"

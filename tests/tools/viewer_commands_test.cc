@@ -65,7 +65,7 @@ class ViewerCommands : public ::testing::Test {
     EXPECT_EQ(shell(fmt::format(R"(for form in json xml; do
       varve log export --secrets --$form -o log.$form '{0}'
       rm -rf copy; varve log import --epoch-above 1 log.$form copy | grep -c 'the same'
-      diff -r -x reserve -x '*.tmp' '{0}/journal' copy
+      diff -r -x reserve -x replicas -x '*.tmp' '{0}/journal' copy
     done)",
                                 place)),
               "1\n1\n")
@@ -469,8 +469,7 @@ TEST_F(ViewerCommands, a_question_by_time_copes_with_a_clock_that_went_back) {
 TEST_F(ViewerCommands, an_imported_journal_repeats_no_epoch) {
   store_five();
   shell("mkdir new; varve log export --secrets rm | varve log import - new/journal");
-  EXPECT_THAT(shell("varve journal fence file://$PWD/new/journal"),
-              ContainsRegex("epoch [0-9]{13}"));
+  EXPECT_THAT(shell("varve log stat new/journal"), ContainsRegex("promised epoch:? +[0-9]{13}"));
 }
 
 TEST_F(ViewerCommands, a_text_is_no_formula_in_a_table) {

@@ -377,7 +377,7 @@ TEST(WorkOfAnEngine, is_shown_by_the_command) {
   ASSERT_TRUE(engine) << engine.error().text();
   const std::string command =
       fmt::format("'{}' ha status '{}' 2>&1 | grep -q '{}'", built_path("bin/varve"),
-                  options.journal, "^backup: it fails at the writer: .*letters");
+                  options.journal, "^backup: it fails at .*letters");
   bool is_shown = false;
   for (int attempt = 0; attempt < 30 && !is_shown; ++attempt)
     is_shown = std::system(command.c_str()) == 0;

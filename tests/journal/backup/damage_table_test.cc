@@ -137,6 +137,7 @@ Harm damage_files(RepairSite& site, const std::string& kind, const RepairSite::F
 
 void expect_nothing_deleted(const RepairSite::Files& before, RepairSite& site) {
   for (const auto& [path, bytes] : before) {
+    if (path.ends_with("/inodes")) continue;  // it has no data, and names the replaced `slots`
     const std::string aside = path + ".before_recovery_1";
     const std::string now = site.disk().exists(aside) ? aside : path;
     EXPECT_TRUE(site.disk().exists(now) && as_text(site.disk().read_all(now)) == as_text(bytes))

@@ -10,7 +10,7 @@ from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
 
 SHORT_LOG = "[replica]\nextra_transactions_kept = 0\nsegment_transactions_max = 3\n"
 # No command orders a checkpoint on file://.
-CHECKPOINTS = "checkpoint_transactions = 8\n"
+CHECKPOINTS = "checkpoint_transactions = 8\ncheckpoint_waits_for_growth = false\n"
 # On file:// no node tells a client the port that the replica has chosen.
 REPLICA_PORT = 8599
 

@@ -118,12 +118,12 @@ class Operators(Stage):
         said = self.varve("ha safe-to-stop", *ADMIN, successor[0], status=1)
         self.assertIn(f"{successor} leads, and elections are paused", said.entries[0]["reason"])
 
-    def test_a_finalized_log_without_timers_has_level_4(self):
+    def test_a_new_log_needs_no_finalize(self):
         self.init()
         self.begin()
         said = eventually(Output, [self.bin / "varve", "ha", "finalize-upgrade", *ADMIN]).text
-        self.assertEqual(re.findall(r"feature version (\d+)", said), ["4"])
-        self.assertNotIn("versions before", said)
+        self.assertEqual(re.findall(r"feature version (\d+)", said), ["5"])
+        self.assertIn("the newest", said)
 
     def test_the_first_look_shows_a_dead_member(self):
         self.init()

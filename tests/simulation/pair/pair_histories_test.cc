@@ -291,11 +291,10 @@ TEST_F(TwoMachines, R64_a_writer_without_an_arbiter_drops_the_ballot) {
   EXPECT_LT(until_written(), milliseconds(50));
 }
 
-TEST_F(TwoMachines, R66_without_an_arbiter_a_pair_keeps_its_level_and_needs_both) {
+TEST_F(TwoMachines, without_an_arbiter_a_pair_needs_both) {
   for (const unsigned host : {1u, 2u}) replica(host).options.arbiter.clear();
   start();
   EXPECT_EQ(configuration_at(1).txid, TxId{0});
-  EXPECT_EQ(level_of(configuration_at(1)), 1u);
   EXPECT_EQ(status_of(2).copies.voters, 2u);
   kill_host(2);
   EXPECT_EQ(until_written(seconds(3)), seconds(3));

@@ -44,6 +44,7 @@ void back_up_by_itself(Stage& stage, Launch& launch) {
 
 void purge_often(Stage& stage, Launch& launch) {
   launch.options.checkpoint_transactions = 60 + stage.random().below(100);
+  launch.options.checkpoint_waits_for_growth = false;
   launch.options.segment_transactions_max = 50;
   launch.options.extra_transactions_kept = 0;
   launch.options.images_kept = 1 + static_cast<std::uint32_t>(stage.random().below(2));

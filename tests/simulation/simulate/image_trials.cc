@@ -33,6 +33,7 @@ void restart_with(Stage& stage, const std::function<void(Options&)>& bounds) {
   stop_everything(stage);
   stage.trial_options = [bounds](Options& options) {
     options.checkpoint_transactions = 0;
+    options.checkpoint_waits_for_growth = false;
     options.segment_transactions_max = kCheckpointBound / 2;
     options.extra_transactions_kept = 0;
     options.images_kept = 2;

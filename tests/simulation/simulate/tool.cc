@@ -69,10 +69,10 @@ Time some_way(Stage& stage) {
   return stage.up_to((stage.delay + stage.sync) * (std::int64_t{2} << stage.random().below(8)));
 }
 
-// With slow syncs and tiny segments a copy is slower than the writes. Each purge then overtakes the
-// copy, which can end only when the writes pause.
+// The feature "purges" makes segments of 50 transactions. With slow syncs a copy is then slower
+// than the writes. Each purge overtakes the copy, which can end only when the writes pause.
 bool ends_without_writes(Stage& stage, Run& run, Time time_max) {
-  if (!stage.has("slow-syncs") || !stage.has("tiny-segments") || !stage.has("purges")) return false;
+  if (!stage.has("slow-syncs") || !stage.has("purges")) return false;
   const bool writes = std::exchange(stage.writes, false);
   const bool has_ended = run.wait(time_max);
   stage.writes = writes;

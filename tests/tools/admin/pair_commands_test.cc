@@ -273,10 +273,10 @@ TEST_F(PairCommandsTest, no_node_may_fail_while_the_arbiter_is_away) {
   expect_status(kExitFine, kEitherMayFail, true);
 }
 
-TEST_F(PairCommandsTest, without_an_arbiter_two_nodes_keep_their_level_and_need_each_other) {
+TEST_F(PairCommandsTest, without_an_arbiter_two_nodes_need_each_other) {
   arbiter_address_.clear();
   start_machines();
-  EXPECT_EQ(level_of(configuration_at(1)), 1u);
+  EXPECT_TRUE(configuration_at(1).ballot.is_nil());
   EXPECT_THAT(journal(journal_status).out, Not(HasSubstr("copies")));
   EXPECT_EQ(journal_json()["survives_failure"], false);
   expect_unsafe({"n2"}, "there is no arbiter");
@@ -347,7 +347,7 @@ TEST_F(PairCommandsTest, a_move_keeps_the_level_and_carries_no_ballot) {
   ASSERT_EQ(left.exit_status, kExitFine) << left.problems;
   const Printed back = journal(journal_format, {.source = "file:///moved"});
   ASSERT_EQ(back.exit_status, kExitFine) << back.problems;
-  EXPECT_EQ(level_of(configuration_at(1)), kBallotLevel);
+  EXPECT_EQ(level_of(configuration_at(1)), kBaseLevel);
   EXPECT_TRUE(configuration_at(1).ballot.is_nil());
   for (unsigned number : {1u, 2u}) start_replica(number);
   expect_status(kExitFine, kEitherMayFail, true);
@@ -449,7 +449,7 @@ TEST_F(PairCommandsTest, a_quorum_of_58d7281_becomes_a_pair_and_three_again) {
   cluster_.start_all();
   for (unsigned number : {1u, 2u}) start_replica(number);
   EXPECT_EQ(replica(1).state(), entries);
-  EXPECT_EQ(level_of(configuration_at(1)), 1u) << "three voters do not use the arbiter";
+  EXPECT_TRUE(configuration_at(1).ballot.is_nil()) << "three voters do not use the arbiter";
 
   change(journal_remove, "n3:8485");
   expect_status(kExitFine, kEitherMayFail, true);

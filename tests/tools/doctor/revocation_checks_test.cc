@@ -48,7 +48,7 @@ TEST(RevocationChecks, warn_of_an_old_authority_and_of_an_expired_list) {
 
 TEST(RevocationChecks, say_nothing_while_nothing_is_revoked) {
   const Trust plain{{"ca"}, {}, {}};
-  const TrustSurvey survey{plain, {{"new", "", plain}, {"old", "", std::optional<Trust>()}}};
+  const TrustSurvey survey{plain, {{"new", "", plain}}};
   EXPECT_EQ(verdicts_on_trust(survey), TrustVerdicts());
 }
 

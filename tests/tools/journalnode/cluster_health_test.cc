@@ -91,6 +91,7 @@ TEST_F(ClusterHealthTest, a_node_logs_a_second_replica_of_a_name_once_when_the_f
     wire::ReplicaInfo replica;
     replica.id = Uuid{id, id};
     replica.name = "twin";
+    replica.version = VARVE_VERSION;
     replica.told_us = id;
     if (id == 4) {
       EXPECT_THAT(cluster_.world().log_lines(),

@@ -305,6 +305,13 @@ TEST_F(TlsNetworkTest, believes_each_of_several_authorities) {
   EXPECT_TRUE(reaches_server(*open(certificates().files("guest")))) << problem_;
 }
 
+TEST_F(TlsNetworkTest, believes_an_authority_in_the_form_of_a_trusted_certificate) {
+  certificates().openssl("x509 -in ca.pem -trustout -out trusted.pem");
+  server_ = open(certificates().files("j1", "trusted"));
+  listen();
+  EXPECT_TRUE(reaches_server(*client_)) << problem_;
+}
+
 TEST_F(TlsNetworkTest, takes_a_chain_through_an_authority_between) {
   certificates().shell(
       "openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=between "
@@ -493,7 +500,7 @@ TEST_F(TlsNetworkTest, a_list_with_a_wrong_signature_is_reported_and_a_corrupt_o
   EXPECT_TRUE(world_.log_contains("has a wrong signature"));
   certificates().shell("head -c 100 ca.crl >>live.pem");
   EXPECT_THAT(refused_files(certificates().files("j1", "live")),
-              HasSubstr("live.pem: reading a revocation list"));
+              HasSubstr("live.pem: reading a certificate or a revocation list"));
 }
 
 TEST_F(TlsNetworkTest, a_list_in_der_is_reported_also_in_a_large_file) {
@@ -503,12 +510,12 @@ TEST_F(TlsNetworkTest, a_list_in_der_is_reported_also_in_a_large_file) {
   EXPECT_EQ(read_after(*accepted_.stream, "cat ca.der >>live.pem"), "waits");
   EXPECT_TRUE(world_.log_contains("is in DER"));
   const auto told = world_.wait(client_->trust_of(kAddress)).value();
-  EXPECT_THAT(told.value_or(Trust()).list_faults, ::testing::ElementsAre(HasSubstr("is in DER")));
+  EXPECT_THAT(told.list_faults, ::testing::ElementsAre(HasSubstr("is in DER")));
 }
 
 TEST_F(TlsNetworkTest, tells_which_lists_it_has_in_use) {
   const auto lost = connect_with_lost_key();
-  const auto told = [this] { return world_.wait(client_->trust_of(kAddress)).value().value(); };
+  const auto told = [this] { return world_.wait(client_->trust_of(kAddress)).value(); };
   EXPECT_EQ(told().authorities, client_->trust().authorities);
   EXPECT_TRUE(told().revoked.empty());
   client_ = open(certificates().files("rm1"));
