@@ -57,8 +57,6 @@ class HeadRules {
     return std::nullopt;
   }
 
-  bool has_begun() const { return has_begun_; }
-
  private:
   Fault take_request_line(std::string_view line) {
     if (const Fault fault = fault_of_bytes(line)) return fault;

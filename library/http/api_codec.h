@@ -24,7 +24,6 @@ enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi, kUnknown 
 
 inline constexpr std::array<std::string_view, 4> kApiPaths{"/v1/submit", "/v1/query", "/v1/call",
                                                            "/v1/openapi.json"};
-inline constexpr std::size_t kApiBodyBytesMax = kHttpBodyBytesMax;
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
 // Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
 inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;

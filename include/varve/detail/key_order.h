@@ -41,12 +41,6 @@ bool key_less(const Key& one, const Key& other) {
     return one < other;
 }
 
-template <typename Key>
-bool key_equal(const Key& one, const Key& other) {
-  // NOLINTNEXTLINE(readability-suspicious-call-argument)
-  return !detail::key_less(one, other) && !detail::key_less(other, one);
-}
-
 struct KeyLess {
   template <typename Key>
   bool operator()(const Key& one, const Key& other) const {
