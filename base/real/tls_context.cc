@@ -170,9 +170,8 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
   ::ERR_clear_error();
   const std::vector<OwnCertificate> chain = read_chain(certificate);
   if (chain.empty()) return wrong_file(files.certificate, "a certificate in PEM");
-  const OwnKey secret(
-      ::PEM_read_bio_PrivateKey(bio_of(key).get(), nullptr, no_password, nullptr),
-      ::EVP_PKEY_free);
+  const OwnKey secret(::PEM_read_bio_PrivateKey(bio_of(key).get(), nullptr, no_password, nullptr),
+                      ::EVP_PKEY_free);
   if (secret == nullptr) return wrong_file(files.key, "a private key in PEM, not encrypted");
   if (!is_key_of(key, certificate)) {
     return fail(ErrorCode::kInvalidArgument,

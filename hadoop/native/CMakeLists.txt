@@ -2,7 +2,7 @@
 varve_library(java_store SOURCES java_store.cc LINKS varve_store)
 varve_library(hadoop
   SOURCES operation_reader.cc reign_gate.cc reign_watch.cc state_changes.cc
-          store_calls.cc yarn_journal.cc yarn_settings.cc
+          yarn_journal.cc yarn_settings.cc
   LINKS varve_rm varve_java_events varve_java_store)
 
 if(NOT VARVE_JNI_HEADERS OR NOT VARVE_BUILD_TOOLS)

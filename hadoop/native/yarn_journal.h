@@ -9,7 +9,10 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -18,15 +21,42 @@
 
 #include "base/real/loop_thread.h"
 #include "hadoop/native/java_parts.h"
+#include "hadoop/native/java_store.h"
 #include "hadoop/native/reign_gate.h"
 #include "hadoop/native/reign_watch.h"
-#include "hadoop/native/store_calls.h"
 #include "hadoop/native/yarn_settings.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/replica_survey.h"
 #include "library/rm/rm_state.h"
 
 namespace varve::hadoop {
+
+// The requests of stores that wait for Java, in the JVM's own process. A Java thread fetches them,
+// so Varve's threads never enter the JVM.
+//
+// Threads: any.
+class StoreCalls final : public StoreLine {
+ public:
+  Result<std::string> ask(std::string request, std::chrono::seconds limit,
+                          const std::stop_token& stop) override;
+  void tell(const std::string& request, const std::function<void()>& answered) override;
+  bool can_tell() const override { return true; }
+
+  // Returns all new requests, each behind its number. Waits a tenth of a second at most.
+  std::string take();
+  // An answer that comes too late, or a second time, is dropped.
+  void answer(std::uint64_t number, std::string answer);
+
+ private:
+  using Answered = std::function<void(std::string)>;
+  std::uint64_t add(const std::string& request, Answered answered);
+
+  std::mutex mutex_;
+  std::condition_variable arrived_;
+  FieldWriter requests_;
+  std::map<std::uint64_t, Answered> waiting_;
+  std::uint64_t last_number_ = 0;
+};
 
 struct QuorumGauges {
   bool node_votes = false;  // the node of that name is a voter, and is certain of its log

@@ -2,14 +2,49 @@
 // explains the three forms of a rule.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "tools/image/field_path.h"
+#include "library/json/record_printer.h"
 #include "tools/view/filter.h"
 
 namespace varve {
+
+// One field of a record, at any depth, as the user names it: "queue" or "context.queue".
+class FieldPath {
+ public:
+  // Of several fields with this name, the one nearest to the root counts. `records` outlives the
+  // path. Errors: kInvalidArgument: there is no such field, or it is hidden.
+  static Result<FieldPath> find(const RecordPrinter& records, const std::string& name);
+  // The same, but the field may be hidden. Then nobody may see its values.
+  static Result<FieldPath> find_even_hidden(const RecordPrinter& records, const std::string& name);
+  // The root's fields that are not hidden.
+  static Result<std::vector<FieldPath>> of_root(const RecordPrinter& records);
+
+  const std::string& name() const { return name_; }  // from the root on
+  bool is_number() const;
+  bool is_hidden() const { return hidden_; }
+  // No value when the field is not set, and several when the path leads through a list. Texts come
+  // as they are, and all else as in JSON. Errors: kDamaged.
+  Result<std::vector<std::string>> values(Bytes record) const;
+  // Calls `use` with the same values, within RecordPrinter::read(). Throws kj::Exception.
+  using ValueUse = std::function<void(std::string_view)>;
+  void each_value(Bytes record, const PlanReader& root, const ValueUse& use) const;
+
+ private:
+  explicit FieldPath(const RecordPrinter& records) : records_(&records), type_(records.type()) {}
+  Result<std::vector<FieldPath>> children() const;
+  void collect(Bytes record, const capnp::DynamicValue::Reader& value, std::size_t step,
+               const ValueUse& use) const;
+
+  const RecordPrinter* records_;
+  capnp::Type type_;  // of its values: never a list
+  std::string name_;
+  std::vector<const FieldPlan*> steps_;
+  bool hidden_ = false;
+};
 
 // Fields whose values make a key.
 struct KeyFields {

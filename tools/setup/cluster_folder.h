@@ -73,8 +73,8 @@ struct ClusterFiles {
   std::vector<std::string> clients;  // the same
   std::vector<HostPort> others;      // that need `change`, or the new revocation list
   PeerChange change;
-  bool has_new_keys = false;             // of `hosts` and `clients`
-  bool revokes_later = false;            // the keys of the removed hosts are still needed
+  bool has_new_keys = false;   // of `hosts` and `clients`
+  bool revokes_later = false;  // the keys of the removed hosts are still needed
   std::vector<std::string> written;
   std::int64_t end_s = 0;  // of the new certificates; 0: there are none
   std::vector<std::string> warnings;

@@ -13,10 +13,10 @@ namespace varve {
 
 // A host or a client comes or goes.
 struct PeerChange {
-  std::vector<std::string> removed;  // lose all rights, before the others get theirs
-  std::vector<HostPort> hosts;       // may write and read everywhere, and have a node
-  std::vector<std::string> readers;  // clients that may query
-  std::vector<std::string> writers;  // clients that may submit
+  std::vector<std::string> removed;      // lose all rights, before the others get theirs
+  std::vector<HostPort> hosts;           // may write and read everywhere, and have a node
+  std::vector<std::string> readers;      // clients that may query
+  std::vector<std::string> writers;      // clients that may submit
   std::vector<std::string> log_readers;  // clients that may read the log and the images
 };
 

@@ -94,8 +94,8 @@ class StoredRemoval {
     CO_ASSIGN_OR_RETURN(const bool is_marked, co_await has_mark());
     const Bytes record = Bytes(version_bytes_).subspan(is_marked ? kRemovalMark.size() : 0);
     CO_ASSIGN_OR_RETURN(version_, decode_stored_version(record, store_->where(kVersionObject)));
-    const StoreNames folders{kSegmentsFolder, kStoredImagesFolder, kPartsFolder,
-                             kTailFolder,     kNotesFolder,        kBackupsFolder, "probe"};
+    const StoreNames folders{kSegmentsFolder, kStoredImagesFolder, kPartsFolder, kTailFolder,
+                             kNotesFolder,    kBackupsFolder,      "probe"};
     for (const std::string& folder : folders) {
       CO_ASSIGN_OR_RETURN(const StoreNames names, co_await store_->list(folder));
       for (const std::string& name : names) {

@@ -85,7 +85,8 @@ TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {
   const auto warnings = [](std::uint8_t percent) {
     ClusterState state;
     state.found = voters_ending_at({5, 5, 5});
-    state.found.replicas.emplace_back().info.health = {.memory_bytes = percent, .memory_limit_bytes = 100};
+    state.found.replicas.emplace_back().info.health = {.memory_bytes = percent,
+                                                       .memory_limit_bytes = 100};
     Diagnosis diagnosis;
     judge_cluster(state, diagnosis);
     return std::ranges::count(diagnosis.findings(), "memory", &DoctorFinding::check);

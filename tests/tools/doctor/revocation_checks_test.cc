@@ -25,10 +25,9 @@ using TrustVerdicts = std::map<std::string, Severity>;
 TEST(RevocationChecks, name_each_server_that_lacks_what_another_process_has_revoked) {
   const Trust one{{"ca"}, {{"ca", {"01"}}}, {}};
   const Trust both{{"ca"}, {{"ca", {"01", "02"}}}, {}};
-  const TrustSurvey survey{one,
-                           {{"new", "", both},
-                            {"late", "", one},
-                            {"silent", "", fail(ErrorCode::kIo, "no answer")}}};
+  const TrustSurvey survey{
+      one,
+      {{"new", "", both}, {"late", "", one}, {"silent", "", fail(ErrorCode::kIo, "no answer")}}};
   EXPECT_EQ(verdicts_on_trust(survey), (TrustVerdicts{{"new", Severity::kFine},
                                                       {"late", Severity::kProblem},
                                                       {"silent", Severity::kUnknown},
