@@ -26,7 +26,7 @@ public class JarTest extends World {
   public void onTheModulePathItBringsItsLoggerAndFindsItsNativeLibrary() throws Exception {
     assumeFalse(isJava8());
     String example = classPath().split(File.pathSeparator)[0];
-    Files.createDirectory(path("data"));
+    run(tool(), "journal", "format", "file://" + path("data") + "/journal");
     String said =
         runJava(
             "--module-path", jars("varve|slf4j-api"), "--add-modules", "varve", "-cp", example,

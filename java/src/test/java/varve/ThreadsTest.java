@@ -188,7 +188,7 @@ public class ThreadsTest extends World {
 
   /** The program of the next test. Its JVM ends under load. */
   public static void main(String[] args) throws Exception {
-    Replica replica = Replica.builder(args[0]).start(new Notes());
+    Replica replica = Replica.builder(args[0]).option("create_if_missing", true).start(new Notes());
     write(replica, "a");
     for (int i = 0; i < 2000; i++) {
       replica.submit(bytes("b"));
