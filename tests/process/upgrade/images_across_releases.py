@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""images_across_releases.py VARVE MANAGER OLD_MANAGER: three hosts with TLS are upgraded, rolled
-back and upgraded again, one by one. Each start loads an image, and no image may become corrupt."""
+"""images_across_releases.py VARVE MANAGER OLD_VARVE OLD_MANAGER: three hosts with TLS are upgraded,
+rolled back and upgraded again, one by one. Each start loads an image, and no image may become
+corrupt."""
 import random
 import subprocess
 import sys
@@ -69,9 +70,10 @@ def run(hosts, new, old):
 
 
 def main():
-    varve, new, old = (Path(word).resolve() for word in sys.argv[1:])
+    varve, new, old_varve, old = (Path(word).resolve() for word in sys.argv[1:])
     with tempfile.TemporaryDirectory() as home:
-        hosts = LocalCluster(varve, old, Path(home), ["ann"])
+        hosts = LocalCluster(old_varve, old, Path(home), ["ann"])
+        hosts.varve_program = varve  # the last release has only written the hosts' files
         try:
             run(hosts, new, old)
         finally:
