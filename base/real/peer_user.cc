@@ -1,6 +1,7 @@
 #include "base/real/peer_user.h"
 
 #include <fmt/format.h>
+#include <kj/io.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>

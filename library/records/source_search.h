@@ -6,6 +6,7 @@
 #include <cstddef>
 
 #include "library/records/key_search.h"
+#include "library/records/key_slots.h"
 #include "varve/detail/record_source.h"
 
 namespace varve::detail {

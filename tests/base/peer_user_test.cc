@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <kj/io.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -11,6 +11,7 @@
 #include "store/http/aws_keys.h"
 #include "store/http/data_nodes.h"
 #include "store/http/hadoop_conf.h"
+#include "store/store_address.h"
 #include "tests/store/scripted_http_server.h"
 #include "tests/store/store_fixtures.h"
 #include "tests/support/temp_directory.h"
