@@ -42,6 +42,12 @@ Error unfit_directory(const std::string& path, const std::string& why) {
   return {ErrorCode::kExists, fmt::format("{} {}; name another directory", path, why)};
 }
 
+std::string gap_text(TxId end, TxId start, const std::string& backup) {
+  return fmt::format(
+      "txids {} to {} were purged before a backup took them: the log of {} begins anew after them",
+      end.next().value, start.value, backup);
+}
+
 // The new objects continue this log, so the log must be of the journal's history (B1).
 Task<Result<void>> check_old_log(LocalLog& log, std::string path, JournalSource& source) {
   if (names_own_disk(log) || log.promised().value > 0)
@@ -67,6 +73,8 @@ Task<Result<void>> check_old_backup(Seams seams, std::string path, JournalSource
   if (!is_formatted) co_return fail(unfit_directory(path, "is neither empty nor a backup"));
   CO_ASSIGN_OR_RETURN(auto log, co_await LocalLog::open(seams, kj::mv(folder), kOldLogOptions));
   const Result<void> fits = co_await check_old_log(*log, path, source);
+  if (const TxId start = source.start().position.txid; fits && log->end().txid < start)
+    seams.log(LogLevel::kWarning, gap_text(log->end().txid, start, path));
   const Result<void> closed = co_await log->close();
   co_return fits ? closed : fits;
 }
@@ -168,10 +176,7 @@ Task<Result<void>> BackupRound::secure_start() {
     if (!copied) co_return fail(needs_image(copied.error(), needed));
   }
   if (!gap) co_return ok();
-  const std::string text = fmt::format(
-      "txids {} to {} were purged before a backup took them: the log of {} begins anew after them",
-      log.end.txid.next().value, needed.value, log.address);
-  co_return co_await backup_.restart(start, text);
+  co_return co_await backup_.restart(start, gap_text(log.end.txid, needed, log.address));
 }
 
 Task<Result<void>> BackupRound::add_new_image() {

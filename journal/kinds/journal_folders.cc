@@ -34,6 +34,13 @@ std::string images_beside(std::string journal) {
   return journal.substr(0, journal.rfind('/')) + "/images";
 }
 
+Task<std::string> find_images_beside(Disk& disk, std::string journal) {
+  const std::string usual = images_beside(std::move(journal));
+  const std::string earlier = std::filesystem::path(usual).replace_filename(kEarlierImagesFolder);
+  const auto opened = co_await disk.open_directory(earlier);
+  co_return opened ? earlier : usual;
+}
+
 Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::string images) {
   JournalFolders folders;
   std::string& home = folders.home;
@@ -55,7 +62,8 @@ Task<Result<JournalFolders>> find_folders(Disk& disk, JournalUrl url, std::strin
       (url.kind == JournalUrl::Kind::kShared || has("epochs") || !folders.logs.empty());
   if (!folders.shared) folders.logs.assign(1, home);
   folders.images = images;
-  if (images.empty()) folders.images = has("images") ? home + "/images" : images_beside(home);
+  if (images.empty() && has("images")) folders.images = home + "/images";
+  if (folders.images.empty()) folders.images = co_await find_images_beside(disk, home);
   co_return folders;
 }
 

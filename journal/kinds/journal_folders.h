@@ -38,6 +38,8 @@ bool is_store_directory(const std::vector<std::string>& names);
 
 // The folder "images" beside the directory of a journal.
 std::string images_beside(std::string journal);
+// The same for a reader. Beside an earlier log of a backup, the folder is "earlier_images".
+Task<std::string> find_images_beside(Disk& disk, std::string journal);
 
 struct FilePath {
   std::string folder;

@@ -12,6 +12,7 @@
 #include "journal/health/prometheus_writer.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
+#include "store/store_address.h"
 #include "tools/repair/backup_verify.h"
 
 namespace varve {
@@ -61,15 +62,22 @@ Task<Result<void>> make_rounds(RunningBackup& backup) {
   co_return ok();
 }
 
+// The newest log of a backup has the txids above `start`, up to `end`.
+struct BackupSpan {
+  TxId start;
+  TxId end;
+};
+
 // Only for a message, so a backup that is missing or cannot be read counts as empty.
-Task<TxId> end_of_backup(Seams seams, JournalUrl backup) {
+Task<BackupSpan> span_of_backup(Seams seams, JournalUrl backup) {
   if (kind_of(backup).traits().has_files) {
     const auto folders = co_await find_folders(seams.disk, backup, "");
     if (folders) backup = folders->url();
   }
   UnheardWork unheard;
   const auto found = co_await kind_of(backup).describe(seams, backup, unheard);
-  co_return found ? (*found)->end().txid : TxId();
+  if (!found) co_return BackupSpan();
+  co_return BackupSpan{(*found)->start().position.txid, (*found)->end().txid};
 }
 
 // The images of a file:// journal may be anywhere, so the operator may have forgotten --images.
@@ -81,13 +89,15 @@ Task<void> tell_of_missing_image(JournalConsole& console, const BackupPlan& plan
 
 Task<Result<void>> back_up_by_hand(JournalConsole& console, BackupPlan plan, JournalUrl to,
                                    std::string name) {
-  const TxId before = co_await end_of_backup(console.seams(), to);
+  const BackupSpan before = co_await span_of_backup(console.seams(), to);
   RunningBackup backup(console.seams(), plan, nullptr);
   const Result<void> done = co_await backup.round();
   if (!done) co_return done;
   co_await tell_of_missing_image(console, plan);
   const TxId end = backup.status().txid;
-  const std::uint64_t added = end.value - std::min(before, end).value;
+  // The txids in a gap were not copied.
+  const BackupSpan after = co_await span_of_backup(console.seams(), plan.target);
+  const std::uint64_t added = end.value - std::min(std::max(before.end, after.start), end).value;
   console.step(fmt::format("{} has the state of txid {}; {} {} new", name, end.value, added,
                            added == 1 ? "transaction is" : "transactions are"));
   co_return ok();
@@ -126,7 +136,8 @@ Task<Result<void>> forget_as_asked(JournalConsole& console, JournalUrl journal, 
     CO_ASSIGN_OR_RETURN(const auto found, co_await find_folders(console.seams().disk, journal, ""));
     journal = found.url();
   }
-  const std::string target = kind_of(to).traits().has_files ? to.path : name;
+  std::string target = kind_of(to).traits().has_files ? to.path : name;
+  if (to.store == directory_address(to.store.path)) target = to.store.path;  // an existing backup
   CO_TRY(co_await forget_backup(console.seams(), journal, target));
   console.step(fmt::format(
       "the journal waits for {} no more, unless a process continues that backup; its files stay",

@@ -13,6 +13,7 @@
 #include "journal/backup/restore/file_swap.h"
 #include "journal/backup/restore/repair_plan.h"
 #include "journal/backup/restore/repair_work.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/quorum/replica_findings.h"
 #include "journal/shared/shared_epochs.h"
@@ -319,6 +320,12 @@ Task<Result<void>> recover_journal(JournalConsole& console, RecoverOptions optio
                                       "and name the journal's directory on it"
                                     : "a recovery works on files, and a store has none: make a new "
                                       "journal from a backup with `varve restore`");
+  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, url.path));
+  if (is_store_directory(names))
+    co_return fail(ErrorCode::kInvalidArgument,
+                   fmt::format("{0} is a backup or an archive, and a recovery would destroy it: "
+                               "`varve backup JOURNAL {0}` repairs a backup from its journal",
+                               options.place));
   CO_ASSIGN_OR_RETURN(const auto folders, co_await find_folders(disk, url, options.images));
   if (options.check_user && !options.dry_run) CO_TRY(options.check_user(folders.home));
   CO_ASSIGN_OR_RETURN(auto home, co_await disk.open_directory(folders.home));

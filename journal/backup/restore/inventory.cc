@@ -239,9 +239,20 @@ class Stocktaking {
   Task<Result<void>> add_earlier_log(std::string path) {
     JournalFolders folders{.home = path, .images = all_.folders.images};
     folders.logs.push_back(path);
-    const Result<void> added = co_await add_copy(path, folders);
+    Result<void> added = co_await add_copy(path, folders);
+    if (added) added = co_await note_damage_in(folders);
     if (added || !blames_the_file(added.error())) co_return added;
     context_.note(added.error().text());
+    co_return ok();
+  }
+
+  Task<Result<void>> note_damage_in(JournalFolders folders) {
+    const JournalUrl url = folders.url();
+    CO_ASSIGN_OR_RETURN(const LogVerification log,
+                        co_await kind_of(url).verify_files(context_.seams(), url, nullptr));
+    const auto findings = co_await locate_findings(disk_, folders.home, log.findings);
+    for (const LocatedFinding& finding : findings)
+      if (finding.is_damage()) context_.note(finding.line(folders.home + "/" + finding.file));
     co_return ok();
   }
 
