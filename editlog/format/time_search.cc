@@ -59,8 +59,10 @@ std::uint64_t TimeSearch::largest_step_between(const Crossing& earlier,
 // really shown the time there. Of two wider crossings, the narrower one fits the step better.
 TimeSearch::Crossing TimeSearch::choose(Crossing earlier, Crossing later) const {
   const std::uint64_t step_us = largest_step_between(earlier, later);
-  const bool earlier_is_real = earlier.width_us() < step_us;
-  const bool later_is_real = later.width_us() < step_us;
+  // The backward step also corrects the clock's drift, so it may exceed the forward step a little.
+  const std::uint64_t forward_step_us_min = step_us - (step_us / 100);
+  const bool earlier_is_real = earlier.width_us() < forward_step_us_min;
+  const bool later_is_real = later.width_us() < forward_step_us_min;
   if (!earlier_is_real && (later_is_real || later.width_us() >= earlier.width_us())) {
     later.border.other = earlier.border.last;
     return later;

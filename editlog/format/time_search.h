@@ -4,7 +4,7 @@
 // A *crossing* is a place where a frame at or before the time is followed by a later frame. The two
 // ends of the log count as frames of the distant past and future. A steady clock leaves exactly one
 // crossing. A clock that is wrong for a while steps once in each direction, and the forward step
-// may leave a false crossing. That crossing is at least as wide as the backward step.
+// may leave a false crossing. That crossing is about as wide as the backward step, or wider.
 //
 // Memory: a few words for each backward step.
 #pragma once

@@ -44,6 +44,10 @@ TEST(TimeSearch, looks_beyond_a_clock_that_was_ahead) {
   EXPECT_EQ(border_in({11, 7212, 16, 21}, 19).other, TxId{1});
 }
 
+TEST(TimeSearch, looks_beyond_a_clock_that_was_ahead_and_has_drifted) {
+  EXPECT_EQ(txid_in({11, 7212, 7225, 16, 17, 21}, 19), 5U);
+}
+
 TEST(TimeSearch, stops_before_a_clock_that_was_behind) {
   EXPECT_EQ(txid_in({9017, 9021, 1822, 9030}, 9019), 1U);
   EXPECT_EQ(txid_in({9017, 9021, 1822}, 9019), 1U);
