@@ -112,6 +112,11 @@ class CloseRun {
     for (const BackupEntry& backup : backups) {
       if (backup.txid >= ending.last)
         console_.step(title_of(backup) + " is complete");
+      else if (backup.target.empty())
+        lacks.push_back(fmt::format(
+            "the entry \"{0}\" in its list of backups is corrupt: complete that backup with `varve "
+            "backup {1} TARGET`, and drop the entry with `varve backup --forget {1} {0}`",
+            backup.key, options_.journal));
       else
         lacks.push_back(fmt::format(
             "{0} lacks txids {1} to {2}: run `varve backup {3} {4}` where that target is, or drop "
