@@ -8,9 +8,11 @@
 
 #include "base/result.h"
 #include "journal/admin/member_change.h"
+#include "journal/backup/backup_completion.h"
 #include "journal/backup/move/journal_closing.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/backup/restore/restore.h"
+#include "journal/backup_registry.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/copies.h"
@@ -382,7 +384,14 @@ Task<Result<void>> close_once(JournalConsole& console, JournalUrl url, TxId& las
 
 // An earlier run may have removed all copies, or all but that of a node which has missed the close.
 Task<Result<void>> remove_once(JournalConsole& console, CloseOptions removal, bool is_repeated) {
-  Result<void> removed = co_await close_as_asked(console, std::move(removal));
+  Result<void> removed = co_await close_as_asked(console, removal);
+  // The replicas' backup may never have reached its target, or a power loss may have taken its
+  // entry. The operator has just made another backup, and takes the step that the refusal prints.
+  if (!removed && removed.error().text().find("backup --forget") != std::string::npos) {
+    CO_ASSIGN_OR_RETURN(const JournalUrl url, parse_journal_url(removal.journal));
+    CO_TRY(co_await forget_backup(console.seams(), url, std::string(kReplicasBackup)));
+    removed = co_await close_as_asked(console, removal);
+  }
   if (is_repeated && !removed && removed.error().code() == ErrorCode::kNotFound) co_return ok();
   co_return removed;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 
 #include "base/result.h"
 #include "journal/backup/restore/backup_reading.h"
@@ -88,6 +89,8 @@ class ClockTrial {
   }
 
   void back_up() {
+    // With slow syncs a copy is slower than the writes, so each backup would outlast the last one.
+    const bool writes = std::exchange(stage_.writes, stage_.writes && !stage_.has("slow-syncs"));
     const Result<void> done = run_calmly(stage_, "backup " + place_, [&](JournalConsole& console) {
       return back_up_journal(console, {.place = stage_.site->address(),
                                        .images = folder_of_newest_image(stage_),
@@ -95,6 +98,7 @@ class ClockTrial {
                                        .images_kept = 1,
                                        .history = days(7)});
     });
+    stage_.writes = writes;
     if (!done) throw Violation{"without faults, a backup fails: " + done.error().text()};
   }
 

@@ -79,6 +79,8 @@ void Process::met(const Error& error) {
       error.text().find("no image at or above it can be used (there is none)") != std::string::npos)
     return;
   if (error.code() != ErrorCode::kDamaged && error.code() != ErrorCode::kForeign) return;
+  // While a name leads to another cluster and other nodes are down, this alarm is true.
+  if (error.code() == ErrorCode::kForeign && !stage_.name_server.astray.empty()) return;
   last_alarm = error.text();
   stage_.judge.broken(fmt::format("a false alarm of {}: {}", name(), last_alarm),
                       Rule::kNoFalseAlarm);

@@ -487,6 +487,8 @@ bool put_all_disks_back(Stage& stage) {
 // A bare majority acknowledges a write. One of its nodes then gets a copy of its older files, and
 // starts with the minority that lacks the write (protocol R143). The history notices a loss.
 bool put_a_node_back(Stage& stage) {
+  // With an even number of members, that node and the minority are no majority.
+  if (stage.site->members.size() % 2 == 0) return false;
   std::vector<Node*> holders = stage.site->members;
   Node& victim = *stage.one_of(holders);
   std::erase(holders, &victim);
