@@ -102,19 +102,28 @@ class ClockTrial {
     if (!done) throw Violation{"without faults, a backup fails: " + done.error().text()};
   }
 
-  Task<Result<void>> read(JournalConsole& console, BackupReading& wanted) {
+  Task<Result<void>> read(JournalConsole& console, BackupReading& wanted, TxId before, TxId after) {
     CO_ASSIGN_OR_RETURN(const JournalUrl url, co_await typed_copy(console.seams().disk, place_));
     const Result<Inventory> all = co_await read_backup(console, url, wanted);
-    // The journal may have purged that moment between two backups.
-    if (!all && all.error().code() != ErrorCode::kNotFound) co_return fail(all.error());
     has_moment_ = all.has_value();
-    co_return ok();
+    // The journal may have purged that moment between two backups.
+    if (all || all.error().code() == ErrorCode::kNotFound) co_return ok();
+    // If the frames beside that gap have wrong times, the restore doubts the time instead.
+    BackupReading newest;
+    CO_ASSIGN_OR_RETURN(const Inventory kept, co_await read_backup(console, url, newest));
+    const auto has = [&kept](TxId txid) {
+      return std::ranges::any_of(kept.runs, [txid](const FrameRun& run) {
+        return run.before.txid < txid && txid <= run.last.txid;
+      });
+    };
+    if (all.error().code() == ErrorCode::kRefused && (!has(before) || !has(after))) co_return ok();
+    co_return fail(all.error());
   }
 
   void check_restore(std::uint64_t moment_us, TxId before, TxId after) {
     BackupReading wanted{.to_wall_us = moment_us};
     const Result<void> done = run_calmly(stage_, "restore --to TIME", [&](JournalConsole& console) {
-      return read(console, wanted);
+      return read(console, wanted, before, after);
     });
     if (!done) throw Violation{"a restore by time fails: " + done.error().text()};
     if (!has_moment_) return;
