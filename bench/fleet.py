@@ -150,7 +150,7 @@ class Fleet:
         self.row("elections meanwhile", self.epoch() - epoch, 0)
         self.row("live workers lost meanwhile", self.order()["lost"] - lost, 0)
         replicas = json.loads(self.hosts.varve("ha", "status", "--json"))["replicas"]
-        self.row("hosts that name it", sum(bool(one["suspicions"]) for one in replicas), least=3)
+        self.row("hosts that name it", sum(bool(one["warnings"]) for one in replicas), least=3)
 
     def run_jobs(self, writes_per_s: float) -> None:
         epoch, seconds = self.epoch(), self.usage()[0]

@@ -45,7 +45,7 @@ set(headers
   <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>
   <capnp/message.h> <capnp/serialize.h>
   <kj/async-io.h> <kj/async.h> <kj/debug.h> <kj/exception.h> <kj/memory.h> <kj/vector.h>
-  <fmt/format.h> <fmt/ranges.h> <tl/expected.hpp>)
+  <fmt/format.h> <fmt/ranges.h> ${PROJECT_SOURCE_DIR}/include/varve/detail/expected.h)
 varve_precompiled_headers(varve_precompiled LINKS PkgConfig::varve_capnp fmt::fmt tl::expected
                           HEADERS ${headers})
 if((VARVE_SANITIZE OR VARVE_QUICK) AND VARVE_BUILD_TOOLS)

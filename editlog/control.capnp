@@ -21,6 +21,7 @@ struct EpochStart @0xe4f2c9a8b1d37022 {
 struct Skip @0xb5d09c4e81f72a66 {
   txid @0 :UInt64;               # of the transaction that no replica applies; below this record's own
   reason @1 :Text;               # what the state machine threw, for people
+  isAutomatic @2 :Bool;          # the leader has undone it, and has acknowledged nothing; an expiry keeps its timer
 }
 
 struct CheckpointMark @0xc40a7be91f62d385 {
@@ -57,6 +58,23 @@ struct Expiry @0xd1c7a35be08f6249 {
   struct Due @0xa96e04d7f3b25c81 {
     key @0 :Text;
     setBy @1 :UInt64;            # it has no effect unless this txid has set the timer
+  }
+}
+
+# The leader's state after certain inputs. Needs level 6, whose rules begin at the first such record.
+struct Checksums @0xc6e93b1d47a5f082 {
+  inputs @0 :UInt64;             # a state with another digest of its transactions compares nothing
+  build @1 :UInt64;              # of the writer
+  replyCodes @2 :UInt64;
+  replies @3 :UInt64;            # of their data
+  parts @4 :List(Part);
+  isCurrent @5 :Bool;            # the writer has applied each frame before this record
+  overrides @6 :Bool;            # no earlier record of this kind counts
+
+  struct Part @0x9b47d2e6a1c83f50 {
+    name @0 :Text;
+    form @1 :UInt64;             # only values of one form can be compared
+    value @2 :UInt64;
   }
 }
 

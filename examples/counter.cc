@@ -79,7 +79,6 @@ int main(int argc, char** argv) {
   varve::Options options;
   options.journal = "file://" + (directory / "journal").string();
   options.create_if_missing = true;  // a toy: a server leaves this to `varve journal format`
-  options.stop_on_suspicion = true;
   // Small, as the numbers are few.
   options.segment_bytes_max = options.disk_reserve_bytes = 1 << 20;
 

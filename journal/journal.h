@@ -89,6 +89,10 @@ class JournalWriter {
   // The next append begins a segment that names this schema, and so do all later segments.
   virtual void set_schema(const SchemaInfo& schema) = 0;
 
+  // Raises the level of the configuration, where other processes must agree to that (R46). kRefused
+  // names a node that does not answer, or could not read such a log.
+  virtual kj::Promise<Result<void>> raise_level(std::uint32_t /*level*/) { return Result<void>(); }
+
   // Waits for the appends that are under way, and marks the log's end as durable.
   virtual kj::Promise<Result<void>> close() = 0;
 };

@@ -22,6 +22,9 @@ class ReignHold {
   // It will never hold again.
   bool over() const { return over_.load(std::memory_order_acquire); }
   std::chrono::nanoseconds from() const { return from_; }
+  std::chrono::nanoseconds until() const {
+    return std::chrono::nanoseconds(until_.load(std::memory_order_acquire));
+  }
 
   // May also be earlier than before.
   void set_until(std::chrono::nanoseconds until) {

@@ -133,7 +133,7 @@ struct Program @0xc51e83a7f04b92d6 {
   schema @3 :UInt64;            # digest of the shape of its transactions; 0: it has no schema
   schemaInForce @4 :UInt64;     # the same of the log
   canClearResidue @5 :Bool;     # its records have unions, and it obeys CheckpointMark.clearsResidue
-  suspicions @6 :List(Text);    # signs of a mistake in the program
+  warnings @6 :List(Text);    # of the program: a slow apply(), or a transaction that was skipped
 }
 
 # What one replica has found at its arbiter.

@@ -60,6 +60,12 @@ groups:
         annotations:
           summary: "{{ $labels.replica }} is more than a minute behind in {{ $labels.journal }}"
           description: A failover would first have to apply all of that.
+      - alert: VarveTransactionSkipped
+        expr: increase(varve_replica_skipped_transactions_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "apply() has thrown at {{ $labels.replica }}, which has refused the transaction"
+          description: The program has a bug. The log of that replica has the exception.
       - alert: VarveLeaderChangesOften
         expr: max by (job, journal) (changes(varve_journal_last_writer_epoch[15m])) > 5
         labels: {severity: warning}

@@ -47,7 +47,7 @@ class Jobs final : public varve::RecordState<Step, varve::churn::Key> {
         plain_.change(0, [id](Job::Builder job) { ++job.getNote()[id % job.getNote().size()]; });
       if (kind == "lease" && is_chosen) {
         put(leased_, id, bytes, false);
-        (void)leases_.set_lease(std::to_string(id), std::chrono::hours(1));
+        leases_.set_lease(std::to_string(id), std::chrono::hours(1));
       }
       if (kind == "erase" && is_chosen && !plain_.erase(id) && leased_.erase(id))
         leases_.cancel(std::to_string(id));

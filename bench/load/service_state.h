@@ -17,6 +17,7 @@
 #include "varve/calls.h"
 #include "varve/record_state.h"
 #include "varve/timers.h"
+#include "varve/transient.h"
 
 namespace varve {
 
@@ -105,20 +106,20 @@ class TimedServiceState final : public ServiceState {
     if (put.getKind() == kv_bench::Kind::RECORD) return ServiceState::apply(txid, put);
     const std::chrono::seconds time(put.getSeconds());
     for (const kv_bench::Entry::Reader entry : put.getEntries()) {
-      const Result<void> set = put.getKind() == kv_bench::Kind::LEASE
-                                   ? timers_.set_lease(entry.getKey(), time)
-                                   : timers_.set_at(entry.getKey(), WallTime(time));
-      if (!set) return {.code = 1, .data = set.error().text()};
+      if (put.getKind() == kv_bench::Kind::LEASE)
+        timers_.set_lease(entry.getKey(), time);
+      else
+        timers_.set_at(entry.getKey(), WallTime(time));
     }
     return {};
   }
 
   // The expiries that this process has applied. Any thread.
-  unsigned expired() const { return expired_; }
+  unsigned expired() const { return *expired_; }
 
  private:
-  std::atomic<unsigned> expired_{0};
-  Timers timers_{*this, "workers", [this](const std::string& /*key*/) { ++expired_; }};
+  Transient<std::atomic<unsigned>> expired_{*this, 0U};
+  Timers timers_{*this, "workers", [this](const std::string& /*key*/) { ++*expired_; }};
   Calls<kv_bench::Get> calls_{*this, [this](Call& call, kv_bench::Get::Reader get) {
                                 return Reply{.code = timers_.renew(call, get.getKey()) ? 0U : 1U};
                               }};

@@ -115,7 +115,7 @@ Result<EpochStart> value_of(schema::EpochStart::Reader reader) {
 }
 
 Result<Skip> value_of(schema::Skip::Reader reader) {
-  return Skip{TxId{reader.getTxid()}, text_of(reader.getReason())};
+  return Skip{TxId{reader.getTxid()}, text_of(reader.getReason()), reader.getIsAutomatic()};
 }
 
 Result<CheckpointMark> value_of(schema::CheckpointMark::Reader reader) {
@@ -134,6 +134,18 @@ Result<Expiry> value_of(schema::Expiry::Reader reader) {
   for (const auto due : reader.getTimers())
     expiry.timers.push_back({{due.getKey().begin(), due.getKey().size()}, TxId{due.getSetBy()}});
   return expiry;
+}
+
+Result<Checksums> value_of(schema::Checksums::Reader reader) {
+  Checksums checksums{.inputs = reader.getInputs(),
+                      .build = reader.getBuild(),
+                      .reply_codes = reader.getReplyCodes(),
+                      .replies = reader.getReplies(),
+                      .is_current = reader.getIsCurrent(),
+                      .overrides = reader.getOverrides()};
+  for (const auto part : reader.getParts())
+    checksums.parts.push_back({text_of(part.getName()), part.getForm(), part.getValue()});
+  return checksums;
 }
 
 // One message of type Schema in canonical form: a single segment, no segment table, nothing behind
@@ -218,6 +230,7 @@ std::string encode(const Skip& skip) {
   auto builder = message.initRoot<schema::Skip>();
   builder.setTxid(skip.txid.value);
   if (!skip.reason.empty()) builder.setReason(whole(skip.reason));
+  builder.setIsAutomatic(skip.is_automatic);
   return canonical(builder.asReader());
 }
 
@@ -249,6 +262,24 @@ std::string encode(const Expiry& expiry) {
   return canonical(builder.asReader());
 }
 
+std::string encode(const Checksums& checksums) {
+  capnp::MallocMessageBuilder message;
+  auto builder = message.initRoot<schema::Checksums>();
+  builder.setInputs(checksums.inputs);
+  builder.setBuild(checksums.build);
+  builder.setReplyCodes(checksums.reply_codes);
+  builder.setReplies(checksums.replies);
+  builder.setIsCurrent(checksums.is_current);
+  builder.setOverrides(checksums.overrides);
+  auto parts = builder.initParts(static_cast<unsigned>(checksums.parts.size()));
+  for (unsigned i = 0; i < parts.size(); ++i) {
+    parts[i].setName(whole(checksums.parts[i].name));
+    parts[i].setForm(checksums.parts[i].form);
+    parts[i].setValue(checksums.parts[i].value);
+  }
+  return canonical(builder.asReader());
+}
+
 Result<Configuration> decode_configuration(Bytes bytes) {
   return decode<schema::Configuration, Configuration>(bytes, "configuration");
 }
@@ -269,6 +300,9 @@ Result<ProgramVersion> decode_program_version(Bytes bytes) {
 }
 Result<Expiry> decode_expiry(Bytes bytes) {
   return decode<schema::Expiry, Expiry>(bytes, "timer expiry");
+}
+Result<Checksums> decode_checksums(Bytes bytes) {
+  return decode<schema::Checksums, Checksums>(bytes, "checksums");
 }
 
 }  // namespace varve

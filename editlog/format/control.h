@@ -65,6 +65,8 @@ struct EpochStart {
 struct Skip {
   TxId txid;
   std::string reason;  // what the state machine threw, for people
+  // The leader has undone the transaction, and has acknowledged nothing (R152).
+  bool is_automatic = false;
   bool operator==(const Skip&) const = default;
 };
 
@@ -94,6 +96,25 @@ struct Expiry {
   bool operator==(const Expiry&) const = default;
 };
 
+// Each replica compares its state with these, if it has had the same inputs (R156). Needs level 6.
+// control.capnp explains the fields.
+struct Checksums {
+  struct Part {
+    std::string name;
+    std::uint64_t form = 0;
+    std::uint64_t value = 0;
+    bool operator==(const Part&) const = default;
+  };
+  std::uint64_t inputs = 0;
+  std::uint64_t build = 0;
+  std::uint64_t reply_codes = 0;
+  std::uint64_t replies = 0;
+  std::vector<Part> parts{};
+  bool is_current = false;
+  bool overrides = false;
+  bool operator==(const Checksums&) const = default;
+};
+
 // The same value gives the same bytes, a multiple of 8 of them.
 std::string encode(const Configuration& configuration);
 std::string encode(const SegmentStart& start);
@@ -102,6 +123,7 @@ std::string encode(const Skip& skip);
 std::string encode(const CheckpointMark& mark);
 std::string encode(const ProgramVersion& version);
 std::string encode(const Expiry& expiry);
+std::string encode(const Checksums& checksums);
 
 // kDamaged when the bytes are not one canonical message, or have an unknown role. Fields of a later
 // version are ignored. `bytes` need not be aligned.
@@ -112,5 +134,6 @@ Result<Skip> decode_skip(Bytes bytes);
 Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes);
 Result<ProgramVersion> decode_program_version(Bytes bytes);
 Result<Expiry> decode_expiry(Bytes bytes);
+Result<Checksums> decode_checksums(Bytes bytes);
 
 }  // namespace varve

@@ -12,8 +12,8 @@ namespace {
 
 // A later version has more kinds and flags, in logs of a higher level (log_level.h).
 bool is_of_later_version(const FrameHeader& header) {
-  return header.layout > kFrameLayout || header.frame_kind() > FrameKind::kExpiry ||
-         (header.flags & ~kFrameFlagRoll) != 0;
+  return header.layout > kFrameLayout || header.frame_kind() > FrameKind::kChecksums ||
+         (header.flags & ~(kFrameFlagRoll | kFrameFlagNames)) != 0;
 }
 
 // Values that no writer writes, even if the digest holds.
@@ -23,7 +23,8 @@ bool fields_are_sound(const FrameHeader& header) {
   const std::uint64_t room_for_txids =
       header.first_txid <= kTxidMax ? kTxidMax - header.first_txid + 1 : 0;
   return header.kind >= 1 && roll_fits && header.transactions >= 1 &&
-         (!control || header.transactions == 1) && header.body_bytes % 8 == 0 &&
+         (!control || (header.transactions == 1 && (header.flags & kFrameFlagNames) == 0)) &&
+         header.body_bytes % 8 == 0 &&
          header.body_bytes >= transaction_space(0) * header.transactions &&
          header.body_bytes <= kBodyBytesLimit &&
          header.mask < header.frame_bytes() / kSectorBytes && header.epoch >= 1 &&
@@ -67,20 +68,31 @@ namespace {
 // `word_at(offset)`: 8 bytes of the body, without its mask.
 template <typename WordAt>
 bool is_sequence(const FrameHeader& header, std::uint64_t body_bytes, WordAt word_at) {
-  const bool may_be_numbered = header.frame_kind() == FrameKind::kData;
+  const bool has_names = (header.flags & kFrameFlagNames) != 0;
+  const std::uint64_t known_flags =
+      header.frame_kind() != FrameKind::kData
+          ? 0
+          : kTransactionNumbered |
+                (has_names ? kTransactionNamed | (kSubmitterBytesMax << 16U) : 0);
+  bool has_met_name = false;
   std::uint32_t found = 0;
   for (std::uint64_t at = 0; at < body_bytes; ++found) {
     const std::uint64_t head = word_at(at);
     const std::uint64_t length = head & UINT32_MAX;
     if (length > kTransactionBytesLimit || transaction_space(length) > body_bytes - at)
       return false;
-    const bool numbered = head >> 32 == kTransactionNumbered && may_be_numbered;
-    if (head != length && !(numbered && length >= sizeof(SubmissionId))) return false;
+    const std::uint64_t flags = head >> 32U;
+    const std::uint64_t name_bytes = flags >> 16U;
+    has_met_name = has_met_name || name_bytes > 0;
+    const bool name_fits = (flags & kTransactionNamed) != 0 ? has_met_name : name_bytes == 0;
+    const std::uint64_t id_bytes = (flags & kTransactionNumbered) != 0 ? sizeof(SubmissionId) : 0;
+    if ((flags & ~known_flags) != 0 || !name_fits || length < id_bytes + round_up(name_bytes, 8))
+      return false;
     at += transaction_space(length);
     const std::uint64_t used_of_last = length % 8;
     if (used_of_last != 0 && (word_at(at - 8) >> (8 * used_of_last)) != 0) return false;
   }
-  return found == header.transactions;
+  return found == header.transactions && has_met_name == has_names;
 }
 
 }  // namespace
@@ -110,6 +122,18 @@ bool padded_body_is_well_formed(const FrameHeader& header, Bytes padded_body) {
          all_zero(padded_body.subspan(header.body_bytes));
 }
 
+bool TransactionCursor::take_prefixes(std::uint32_t flags) {
+  const bool is_numbered = (flags & kTransactionNumbered) != 0;
+  const std::size_t id_bytes = is_numbered ? sizeof(SubmissionId) : 0;
+  const std::size_t name_bytes = flags >> 16U;
+  if (bytes_.size() < id_bytes + round_up(name_bytes, 8)) return false;
+  if (is_numbered) id_ = load_as<SubmissionId>(bytes_);
+  if (name_bytes > 0) last_name_ = as_text(bytes_.subspan(id_bytes, name_bytes));
+  if ((flags & kTransactionNamed) != 0) submitter_ = last_name_;
+  bytes_ = bytes_.subspan(id_bytes + round_up(name_bytes, 8));
+  return true;
+}
+
 void TransactionCursor::take_mask_off(std::uint32_t mask) {
   const auto copy = std::make_shared<AlignedBuffer>(rest_.size());
   std::memcpy(copy->data(), rest_.data(), rest_.size());
@@ -137,19 +161,26 @@ FrameBuilder::FrameBuilder(std::shared_ptr<AlignedBuffer> buffer, std::uint64_t 
   CHECK(body_capacity <= kBodyBytesLimit, body_capacity);
 }
 
-void FrameBuilder::add(Bytes transaction, const SubmissionId* id) {
-  const std::uint64_t id_bytes = id == nullptr ? 0 : sizeof(SubmissionId);
-  const std::uint64_t length = id_bytes + transaction.size();
-  CHECK(fits(length), length, body_bytes_, body_capacity_);
+void FrameBuilder::add(Bytes transaction, const SubmissionId* id, std::string_view submitter) {
+  const std::string_view name = submitter == last_name_ ? std::string_view() : submitter;
+  const std::uint64_t length = bytes_in_frame(transaction.size(), id != nullptr, name);
+  CHECK(fits(length) && name.size() <= kSubmitterBytesMax, length, body_bytes_, body_capacity_);
   const std::uint64_t space = transaction_space(length);
-  std::byte* place = buffer_->data() + sizeof(FrameHeader) + body_bytes_;
-  const std::uint64_t flags = id == nullptr ? 0 : kTransactionNumbered;
+  std::byte* const place = buffer_->data() + sizeof(FrameHeader) + body_bytes_;
+  const std::uint64_t flags = (id == nullptr ? 0 : kTransactionNumbered) |
+                              (submitter.empty() ? 0 : kTransactionNamed) | (name.size() << 16U);
   const std::uint64_t head = length | flags << 32;  // no transaction reaches 4 GiB
+  std::byte* const bytes = place + 8 + (length - transaction.size());
   std::memset(place + space - 8, 0, 8);
   std::memcpy(place, &head, sizeof(head));
   if (id != nullptr) std::memcpy(place + 8, id, sizeof(SubmissionId));
-  if (!transaction.empty())
-    std::memcpy(place + 8 + id_bytes, transaction.data(), transaction.size());
+  if (!name.empty()) {
+    std::byte* const copy = bytes - round_up(name.size(), 8);
+    std::memset(bytes - 8, 0, 8);
+    std::memcpy(copy, name.data(), name.size());
+    last_name_ = as_text(Bytes(copy, name.size()));
+  }
+  if (!transaction.empty()) std::memcpy(bytes, transaction.data(), transaction.size());
   body_bytes_ += space;
   ++transactions_;
 }
@@ -158,7 +189,7 @@ FramePtr FrameBuilder::seal(const FrameSeal& seal) && {
   CHECK(transactions_ >= 1);
   FrameHeader header;
   header.kind = static_cast<std::uint8_t>(seal.kind);
-  header.flags = seal.roll ? kFrameFlagRoll : 0;
+  header.flags = (seal.roll ? kFrameFlagRoll : 0) | (last_name_.empty() ? 0 : kFrameFlagNames);
   header.transactions = transactions_;
   header.body_bytes = body_bytes_;
   header.epoch = seal.epoch.value;

@@ -6,16 +6,18 @@
 // any kind of frame is a sequence of transactions, each
 //     u32 length, u32 flags, the bytes, zeros up to a multiple of 8
 // so a transaction's bytes are 8-byte aligned when the frame is. With kTransactionNumbered a
-// SubmissionId stands before the user's bytes, and counts as a part of them. Control frames hold
-// exactly one transaction, without flags.
-// A body in which a sector would look like a header is masked (frame_mask.h); TransactionCursor
-// gives the transactions as they were submitted.
+// SubmissionId stands before the user's bytes, and counts as a part of them. So does the
+// submitter's name with kTransactionNamed, padded to a multiple of 8. The upper half of the flags
+// is its length, and 0 stands for the last name in this frame. Control frames hold exactly one
+// transaction, without flags. A body in which a sector would look like a header is masked
+// (frame_mask.h); TransactionCursor gives the transactions as they were submitted.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/buffer_cache.h"
 #include "base/bytes.h"
@@ -35,6 +37,7 @@ enum class FrameKind : std::uint8_t {
   kCheckpointMark = 6,  // where all replicas compare their states (control.capnp)
   kProgramVersion = 7,  // level 4: the user's program changes its rules (control.capnp)
   kExpiry = 8,          // level 5: timers of the program are due (control.capnp)
+  kChecksums = 9,       // level 6: the leader's state, for comparison (control.capnp)
 };
 
 // The user's code runs for such a frame.
@@ -44,7 +47,10 @@ constexpr bool changes_state(FrameKind kind) {
 }
 
 inline constexpr std::uint8_t kFrameFlagRoll = 1;         // opens a new segment
-inline constexpr std::uint32_t kTransactionNumbered = 1;  // a flag of one transaction
+inline constexpr std::uint8_t kFrameFlagNames = 2;        // level 6: it has a named transaction
+inline constexpr std::uint32_t kTransactionNumbered = 1;  // the flags of one transaction
+inline constexpr std::uint32_t kTransactionNamed = 2;
+inline constexpr std::size_t kSubmitterBytesMax = 255;
 static_assert(sizeof(SubmissionId) == 32);
 inline constexpr std::uint32_t kFrameMagic = 0x4d524656;  // "VFRM"
 inline constexpr std::uint16_t kFrameLayout = 1;
@@ -99,6 +105,12 @@ constexpr std::uint64_t transaction_space(std::uint64_t bytes) {
   return 8 + round_up(bytes, 8);
 }
 
+// The most that a transaction counts as, with what stands before its bytes.
+constexpr std::uint64_t bytes_in_frame(std::uint64_t bytes, bool is_numbered,
+                                       std::string_view submitter) {
+  return bytes + (is_numbered ? sizeof(SubmissionId) : 0) + round_up(submitter.size(), 8);
+}
+
 // Goes through the transactions of a verified frame.
 //   for (TransactionCursor c = frame.transactions(); c.next();) use(c.txid(), c.bytes());
 // bytes() are the user's alone; id() is set for a numbered transaction.
@@ -109,7 +121,9 @@ class TransactionCursor {
   TransactionCursor(const FrameHeader& header, Bytes body)
       : rest_(body),
         txid_(header.first().previous()),
+        epoch_{header.epoch},
         wall_us_(header.wall_us),
+        digest_(header.body.low ^ header.wall_us),
         kind_(header.frame_kind()) {
     if (header.mask != 0) take_mask_off(header.mask);
   }
@@ -123,30 +137,35 @@ class TransactionCursor {
     rest_ = rest_.subspan(space);
     txid_ = txid_.next();
     id_.reset();
-    return head == length || take_id();
+    submitter_ = {};
+    return head == length || take_prefixes(static_cast<std::uint32_t>(head >> 32U));
   }
   TxId txid() const { return txid_; }
   Bytes bytes() const { return bytes_; }
   const std::optional<SubmissionId>& id() const { return id_; }
+  // Empty: the log has no name. Lives as long as bytes().
+  std::string_view submitter() const { return submitter_; }
   bool at_end() const { return rest_.empty(); }
   // Of the frame.
   std::uint64_t wall_us() const { return wall_us_; }
+  Epoch epoch() const { return epoch_; }
   FrameKind kind() const { return kind_; }
+  // Of its transactions and its time. A restore keeps it, unlike the digest of the header.
+  std::uint64_t digest_of_frame() const { return digest_; }
 
  private:
-  bool take_id() {
-    if (bytes_.size() < sizeof(SubmissionId)) return false;
-    id_ = load_as<SubmissionId>(bytes_);
-    bytes_ = bytes_.subspan(sizeof(SubmissionId));
-    return true;
-  }
+  bool take_prefixes(std::uint32_t flags);
   void take_mask_off(std::uint32_t mask);
 
   Bytes rest_;
   Bytes bytes_;
   std::optional<SubmissionId> id_;
+  std::string_view submitter_;
+  std::string_view last_name_;
   TxId txid_;
+  Epoch epoch_;
   std::uint64_t wall_us_;
+  std::uint64_t digest_;
   FrameKind kind_;
   std::shared_ptr<const AlignedBuffer> unmasked_;
 };
@@ -204,9 +223,13 @@ class FrameBuilder {
   bool fits(std::uint64_t transaction_bytes) const {
     return transaction_space(transaction_bytes) <= body_capacity_ - body_bytes_;
   }
-  // Precondition: fits(transaction.size()); with an id sizeof(SubmissionId) more.
+  // Precondition: fits() for its bytes_in_frame(), and the name is within kSubmitterBytesMax.
   void add(Bytes transaction) { add(transaction, nullptr); }
-  void add(Bytes transaction, const SubmissionId* id);
+  void add(Bytes transaction, const SubmissionId* id, std::string_view submitter = {});
+  // Copies the transaction at which the cursor stands.
+  void add_from(const TransactionCursor& one) {
+    add(one.bytes(), one.id() ? &*one.id() : nullptr, one.submitter());
+  }
   std::uint32_t transactions() const { return transactions_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
@@ -220,6 +243,7 @@ class FrameBuilder {
   std::uint64_t body_capacity_;
   std::uint64_t body_bytes_ = 0;
   std::uint32_t transactions_ = 0;
+  std::string_view last_name_;  // in the buffer
 };
 
 }  // namespace varve

@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return kBaseLevel;
+  return kChecksumLevel;
 }
 
 }  // namespace varve

@@ -114,7 +114,10 @@ Task<Result<void>> LocalLog::append(std::vector<FramePtr> frames, RunOn where, S
         frames.front()->header().first_txid, end.txid.value);
   const Turns::Turn turn = changes_.take_now();
   DropGuard change([this] { health_.dropped_half_way(); });
-  if (frames.back()->header().frame_kind() == FrameKind::kEpochStart) space = Space::kReserved;
+  // No start gets past its log without these two kinds.
+  if (const FrameKind last = frames.back()->header().frame_kind();
+      last == FrameKind::kEpochStart || last == FrameKind::kSkip)
+    space = Space::kReserved;
   std::vector<AppendGroup> groups = group_by_segment(std::move(frames));
   // All the space first: a refusal leaves everything as it was.
   auto prepared = co_await take_space(groups, space);

@@ -6,8 +6,6 @@
 //
 // The last form is a replica without a file. Give each replica one HOST:PORT of the journal's
 // address. Without a PORT the replica has no journal node.
-#include <kj/vector.h>
-
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -22,6 +20,11 @@
 #include "varve/record_state.h"
 #include "varve/service.h"
 
+// string_of() keeps a zero byte, at which a text's own conversion to a string would end.
+std::string text_of(kv::Entry::Reader entry) {
+  return varve::string_of(entry.getKey()) + "=" + varve::string_of(entry.getValue());
+}
+
 struct Store : varve::RecordState<kv::Operation, kv::Query> {
   varve::RecordMap<kv::Entry, &kv::Entry::Reader::getKey> entries{*this, "entries"};
 
@@ -30,22 +33,23 @@ struct Store : varve::RecordState<kv::Operation, kv::Query> {
     if (operation.isPut()) entries.put(operation.getPut());
     if (operation.isErase()) return {.code = entries.erase(operation.getErase())};
     if (operation.isGet())
-      if (const auto entry = entries.find(operation.getGet())) return {1, entry->getValue()};
+      if (const auto entry = entries.find(operation.getGet()))
+        return {1, varve::string_of(entry->getValue())};
     return {};
   }
 
   varve::Reply query(const varve::StateView& view, kv::Query::Reader question) const override {
     if (question.hasList()) return {.data = list(view, question.getList())};
-    if (const auto entry = entries.in(view).find(question.getGet())) return {1, entry->getValue()};
+    if (const auto entry = entries.in(view).find(question.getGet()))
+      return {1, varve::string_of(entry->getValue())};
     return {};
   }
 
   std::string list(const varve::StateView& view, capnp::Text::Reader prefix) const {
-    kj::Vector<kj::String> pairs;
+    std::string pairs;
     for (const kv::Entry::Reader entry : entries.in(view).starting_with(prefix).first(100))
-      pairs.add(kj::str(entry.getKey(), "=", entry.getValue()));
-    const kj::String all = kj::strArray(pairs, " ");
-    return {all.begin(), all.size()};  // a value may contain a zero byte
+      pairs.append(pairs.empty() ? "" : " ") += text_of(entry);
+    return pairs;
   }
 };
 
@@ -126,8 +130,7 @@ void tick(varve::Replica& replica, const Store& store, const std::string& name, 
   const varve::View view = replica.view();  // it shows that write
   std::cout << "txid " << view.txid().value << ":";
   for (const kv::Entry::Reader entry : store.entries.in(*view.state()))
-    if (entry.getKey().startsWith("clock/"))
-      std::cout << " " << entry.getKey().cStr() << "=" << entry.getValue().cStr();
+    if (entry.getKey().startsWith("clock/")) std::cout << " " << text_of(entry);
   std::cout << std::endl;
 }
 

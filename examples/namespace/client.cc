@@ -28,7 +28,7 @@ int list_directory(varve::Client& client, const char* path) {
   if (answer->reply.code != 0) return complain(answer->reply.data);
   varve::MessageView listing(std::as_bytes(std::span(answer->reply.data)));
   for (const Inode::Reader inode : listing.root<Listing>().getEntries())
-    std::cout << inode.getName().cStr()
+    std::cout << varve::string_of(inode.getName())
               << (inode.getIsDirectory() ? "/" : " " + std::to_string(inode.getSize())) << "\n";
   return 0;
 }

@@ -41,7 +41,7 @@ class Namespace : public varve::RecordState<Edit, ListDirectory, Listing> {
 
   varve::Reply query(const varve::StateView& view, ListDirectory::Reader list) const override {
     const Inodes& frozen = inodes.in(view);
-    const auto id = find_directory(frozen, list.getPath().cStr());
+    const auto id = find_directory(frozen, varve::string_of(list.getPath()));
     if (!id) return {kMissing, "no such directory"};
     std::vector<Inode::Reader> entries;
     for (const Inode::Reader inode : frozen.from({*id, ""})) {

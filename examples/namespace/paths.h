@@ -15,7 +15,7 @@
 
 using Key = std::pair<std::uint64_t, std::string>;
 inline Key key_of(Inode::Reader inode) {
-  return {inode.getParent(), inode.getName().cStr()};
+  return {inode.getParent(), varve::string_of(inode.getName())};
 }
 
 // The inodes of the live state, or those of a view.
@@ -23,9 +23,9 @@ using Inodes = varve::Records<Inode, &key_of>;
 
 // True for an absolute path below the root, without an empty name or a zero byte.
 inline bool is_path(capnp::Text::Reader text) {
-  const std::string_view path = text.cStr();
-  return path.size() == text.size() && path.starts_with('/') && !path.ends_with('/') &&
-         path.find("//") == std::string_view::npos;
+  const std::string path = varve::string_of(text);
+  return path.find('\0') == std::string::npos && path.starts_with('/') && !path.ends_with('/') &&
+         path.find("//") == std::string::npos;
 }
 
 // The id of the directory at this path. The empty path is the root.
@@ -45,7 +45,7 @@ inline std::optional<std::uint64_t> find_directory(const Inodes& inodes, std::st
 // The key that an inode at this path has, or would have. Empty: its directory does not exist.
 // Precondition: is_path(text).
 inline std::optional<Key> locate(const Inodes& inodes, capnp::Text::Reader text) {
-  const std::string_view path = text.cStr();
+  const std::string path = varve::string_of(text);
   const std::size_t slash = path.rfind('/');
   const auto parent = find_directory(inodes, path.substr(0, slash));
   if (!parent) return std::nullopt;

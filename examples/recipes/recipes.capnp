@@ -14,15 +14,15 @@ enum Action {
 }
 
 struct Edit {
-  user @0 :Text;  # who submits the edit
-  action @1 :Action;
-  file @2 :File;
+  action @0 :Action;
+  file @1 :File;
 }
 
 struct Event {
   number @0 :UInt64;  # 1, 2, 3, ...
   timeUs @1 :Int64;
   edit @2 :Edit;
+  user @3 :Text;
 }
 
 struct Totals {

@@ -13,7 +13,6 @@
 #include <string>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include "recipes.capnp.h"
 #include "varve/calls.h"
@@ -24,6 +23,7 @@
 #include "varve/service.h"
 #include "varve/state_check.h"
 #include "varve/timers.h"
+#include "varve/transient.h"
 #include "varve/watch.h"
 
 namespace {
@@ -56,17 +56,12 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   varve::RecordMap<Event, &Event::Reader::getNumber> events{*this, "events"};
   varve::RecordValue<Totals> totals{*this, "totals"};
   varve::Timers removals{*this, "removals", [this](auto& owner) { remove_slice(owner); }};
-  varve::SubmitterRule<Edit> true_names{*this, check_user};
-
-  static varve::Result<void> check_user(const std::string& submitter, Edit::Reader edit) {
-    if (submitter.empty()) return varve::fail(varve::ErrorCode::kPermission, "a name is needed");
-    if (edit.getUser() == submitter.c_str()) return {};
-    return varve::fail(varve::ErrorCode::kPermission, "user must be " + submitter);
-  }
 
   varve::Reply apply(varve::TxId /*txid*/, Edit::Reader edit) override {
     const auto owner = edit.getFile().getOwner();
-    if (edit.getUser() != owner && edit.getUser() != kAdmin) return {kDenied, "permission denied"};
+    const std::string user = submitter_of(*this);
+    if (user.empty() || (user != varve::string_of(owner) && user != kAdmin))
+      return {kDenied, "permission denied"};
     if (removals.contains(owner)) return {kTryLater, "the owner's files are being removed"};
     varve::Reply reply = carry_out(edit.getAction(), edit.getFile());
     if (reply.code == kOk) add_event(edit);
@@ -76,7 +71,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   varve::Reply query(const varve::StateView& view, Question::Reader question) const override {
     const std::string& caller = varve::caller_of_query();
     if (caller.empty()) return {kDenied, "permission denied"};
-    const bool is_owner = question.isFilesOf() && question.getFilesOf() == caller.c_str();
+    const bool is_owner = question.isFilesOf() && varve::string_of(question.getFilesOf()) == caller;
     if (!is_owner && caller != kAdmin) return {kDenied, "permission denied"};
     if (question.isFilesOf()) return files_of(view, question.getFilesOf());
     return events_after(view, question.getEventsAfter());
@@ -110,14 +105,14 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
   }
 
   varve::Reply begin_removal(capnp::Text::Reader owner) {
-    if (!removals.set_at(owner, transaction_time(*this))) return {kDenied, "name too long"};
+    removals.set_at(owner, transaction_time(*this));
     return {};
   }
 
   void remove_slice(const std::string& owner) {
     const auto slice = files.equal_to(owner).first(kSliceSize);
-    if (slice.has_more()) removals.set_at(owner, transaction_time(*this));
     for (const File::Reader file : slice) remove(file);
+    if (slice.has_more()) removals.set_at(owner, transaction_time(*this));
   }
 
   void add_event(Edit::Reader edit) {
@@ -127,6 +122,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
       event.setNumber(number);
       event.setTimeUs(transaction_time(*this).time_since_epoch().count());
       event.setEdit(edit);
+      event.setUser(submitter_of(*this));
     });
     if (number > kEventsKept) events.erase(number - kEventsKept);
   }
@@ -192,10 +188,9 @@ void must(const varve::Result<T>& result,
   check(result.has_value(), at);
 }
 
-varve::MessageBytes edit_of(const char* user, Action action, const char* owner,
-                            const std::string& name = "", std::uint64_t size = 0) {
+varve::MessageBytes edit_of(Action action, const char* owner, const std::string& name = "",
+                            std::uint64_t size = 0) {
   return varve::make_message<Edit>([&](Edit::Builder edit) {
-    edit.setUser(user);
     edit.setAction(action);
     edit.initFile().setOwner(owner);
     edit.getFile().setName(name);
@@ -203,8 +198,9 @@ varve::MessageBytes edit_of(const char* user, Action action, const char* owner,
   });
 }
 
-std::uint64_t submit(varve::Replica& replica, const varve::MessageBytes& edit) {
-  return replica.submit(edit).get().value().reply.code;
+std::uint64_t submit_as(varve::Replica& replica, const char* user,
+                        const varve::MessageBytes& edit) {
+  return varve::open_client_named(replica, user).value()->submit(edit).value().reply.code;
 }
 
 varve::Answer ask_as(varve::Replica& replica, const char* caller, varve::Bytes question) {
@@ -212,7 +208,7 @@ varve::Answer ask_as(varve::Replica& replica, const char* caller, varve::Bytes q
 }
 
 void only_the_owner_and_the_admin_read(varve::Replica& replica) {
-  check(submit(replica, edit_of("ann", Action::CREATE, "ann", "notes", 120)) == kOk);
+  check(submit_as(replica, "ann", edit_of(Action::CREATE, "ann", "notes", 120)) == kOk);
   const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("ann"); });
   for (const char* caller : {"ann", kAdmin}) {
     const auto page = varve::answer_as<Page>(ask_as(replica, caller, files)).value();
@@ -234,21 +230,20 @@ void bob_gets_nothing_of_ann(varve::Replica& replica) {
   check(bob->query(files).value().reply.code == kDenied);
   const auto watched = varve::wait_for_change(*bob, files, varve::Answer{}, 30s);
   check(watched.value().value().reply.code == kDenied);
-  const auto forged = bob->submit(edit_of("ann", Action::REMOVE, "ann", "notes"));
-  check(!forged && forged.error().code() == varve::ErrorCode::kRefused);
+  check(bob->submit(edit_of(Action::REMOVE, "ann", "notes")).value().reply.code == kDenied);
 }
 
 void the_feed_has_only_what_took_effect(varve::Replica& replica) {
   std::uint64_t seen = 0;
   std::string users;
-  const auto note = [&](Event::Reader event) { users += event.getEdit().getUser().cStr(); };
+  const auto note = [&](Event::Reader event) { users += varve::string_of(event.getUser()); };
   const auto admin = varve::open_client_named(replica, kAdmin).value();
   must(follow(*admin, seen, note));
   check(seen == 1 && users == "ann");
 
   const std::jthread later([&] {
-    check(submit(replica, edit_of("bob", Action::REMOVE, "ann", "notes")) == kDenied);
-    check(submit(replica, edit_of(kAdmin, Action::REMOVE, "ann", "notes")) == kOk);
+    check(submit_as(replica, "bob", edit_of(Action::REMOVE, "ann", "notes")) == kDenied);
+    check(submit_as(replica, kAdmin, edit_of(Action::REMOVE, "ann", "notes")) == kOk);
   });
   users.clear();
   must(follow(*admin, seen, note));
@@ -260,10 +255,10 @@ std::string gauges_of(varve::Replica& replica, const Catalog& state) {
 }
 
 void the_gauge_sums_the_sizes(varve::Replica& replica, const Catalog& state) {
+  const auto bob = varve::open_client_named(replica, "bob").value();
   for (int i = 0; i < 2500; ++i)
-    replica.submit(edit_of("bob", Action::CREATE, "bob", std::to_string(i), 2),
-                   [](const varve::Result<varve::Committed>& done) { must(done); });
-  check(submit(replica, edit_of("ann", Action::CREATE, "ann", "notes", 120)) == kOk);
+    must(bob->submit(edit_of(Action::CREATE, "bob", std::to_string(i), 2)));
+  check(submit_as(replica, "ann", edit_of(Action::CREATE, "ann", "notes", 120)) == kOk);
   check(gauges_of(replica, state) == "# TYPE catalog_bytes gauge\ncatalog_bytes 5120\n");
 }
 
@@ -273,13 +268,14 @@ void a_late_reader_learns_of_the_gap(varve::Replica& replica) {
 }
 
 void a_removal_takes_three_slices(varve::Replica& replica, const Catalog& state) {
-  std::future<varve::Result<varve::Committed>> removed;
-  std::future<varve::Result<varve::Committed>> created;
+  const auto admin = varve::open_client_named(replica, kAdmin).value();
+  std::promise<std::uint64_t> created;
   replica.inspect([&] {  // no slice gets between these two
-    removed = replica.submit(edit_of(kAdmin, Action::REMOVE_ALL, "bob"));
-    created = replica.submit(edit_of("bob", Action::CREATE, "bob", "new"));
+    admin->submit(edit_of(Action::REMOVE_ALL, "bob"), [](const auto& done) { must(done); });
+    admin->submit(edit_of(Action::CREATE, "bob", "new"),
+                  [&](const auto& done) { created.set_value(done.value().reply.code); });
   });
-  check(removed.get().value().reply.code == kOk && created.get().value().reply.code == kTryLater);
+  check(created.get_future().get() == kTryLater);
   const auto files = varve::make_message<Question>([](auto ask) { ask.setFilesOf("bob"); });
   check(varve::answer_as<Page>(ask_as(replica, "bob", files))->root().getFiles().size() == 0);
 
@@ -289,12 +285,8 @@ void a_removal_takes_three_slices(varve::Replica& replica, const Catalog& state)
 }
 
 void check_the_recipes() {
-  must(varve::check_state_machine<Catalog>({edit_of("ann", Action::CREATE, "ann", "notes", 120),
-                                            edit_of(kAdmin, Action::REMOVE_ALL, "ann")}));
   Catalog state;
-  const auto replica =
-      varve::Replica::start({.journal = "memory:recipes", .stop_on_suspicion = true}, {}, state)
-          .value();
+  const auto replica = varve::Replica::start({.journal = "memory:recipes"}, {}, state).value();
   must(replica->lead());
   only_the_owner_and_the_admin_read(*replica);
   bob_gets_nothing_of_ann(*replica);
@@ -309,14 +301,16 @@ void check_the_recipes() {
 // "a b c"
 std::string names(const auto& range) {
   std::string text;
-  for (const File::Reader file : range) text.append(text.empty() ? "" : " ") += file.getName();
+  for (const File::Reader file : range)
+    text.append(text.empty() ? "" : " ") += varve::string_of(file.getName());
   return text;
 }
 
-// Its one transaction runs each example of the page.
+// Its one transaction runs each example of the page, and ends with a rollback.
 struct Tour : varve::RecordState<Edit> {
   varve::RecordMap<File, &owner_and_name> files{*this, "files"};
   varve::RecordIndex<decltype(files), &File::Reader::getSize> by_size{files};
+  varve::Transient<const std::uint64_t> size_max{*this, 100U};
   using Key = decltype(files)::Key;
 
   void reset() override { add("admin", "readme", 0); }
@@ -332,7 +326,16 @@ struct Tour : varve::RecordState<Edit> {
       add("bob", "d", 10);
       (this->*example)();
     }
+    add("ann", "z", 999);
+    remove_all_or_none();
     return {};
+  }
+
+  void remove_all_or_none() {
+    for (const File::Reader file : files.equal_to("ann")) {
+      if (file.getSize() > *size_max) throw varve::Rollback({.code = kDenied});
+      files.erase({file.getOwner(), file.getName()});
+    }
   }
 
   void add(const char* owner, const char* name, std::uint64_t size) {
@@ -391,13 +394,14 @@ struct Tour : varve::RecordState<Edit> {
 
   bool rename(const Key& from, const std::string& name) {
     if (files.contains({from.first, name})) return false;
-    return files.change(from, [&](File::Builder file) { file.setName(name); });
+    return files.change(from, [&](File::Builder file) { file.setName(varve::reader_of(name)); });
   }
 
   void moves() {
+    files.erase({"ann", "c"});
     files.change({"ann", "b"}, [](File::Builder file) { file.setName("c"); });
     check(names(files.equal_to("ann")) == "a c");
-    check(files.find({"ann", "c"})->getSize() == 10);  // the former b; the former c is gone
+    check(files.find({"ann", "c"})->getSize() == 10);  // the former b
 
     check(!rename({"ann", "a"}, "c") && rename({"ann", "a"}, "z"));
     files.put(files.find({"ann", "z"}).value(), [](File::Builder copy) { copy.setName("y"); });
@@ -422,16 +426,13 @@ struct Tour : varve::RecordState<Edit> {
   }
 
   void loops() {
-    std::vector<File::Reader> found;
-    for (const File::Reader file : by_size) found.push_back(file);
-    for (const File::Reader file : found)
+    for (const File::Reader file : by_size)
       files.put(file, [&](File::Builder larger) { larger.setSize(file.getSize() * 2); });
     check(names(by_size.equal_to(20U)) == "b d");
 
     const auto page = files.equal_to("ann").first(2);
-    const bool has_more = page.has_more();  // before the loop
     for (const File::Reader file : page) files.erase({file.getOwner(), file.getName()});
-    check(has_more && names(files) == "c d");
+    check(page.has_more() && names(files) == "c d");
   }
 };
 
@@ -444,6 +445,7 @@ int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends
     return ended ? EXIT_SUCCESS : EXIT_FAILURE;
   }
   check_the_recipes();
-  must(varve::check_state_machine<Tour>({varve::make_message<Edit>([](auto) {})}));
+  const auto edit = varve::make_message<Edit>([](auto) {});
+  must(varve::check_state_machine<Tour>({edit, edit}));
   std::cout << "all checks passed\n";
 }

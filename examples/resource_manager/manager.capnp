@@ -31,6 +31,7 @@ struct Operation {
     register @0 :Worker;
     submit @1 :Job;  # its user, command, cores and memory; the reply has its id
     finish @2 :Job;  # its id, worker, attempt and exit status
+    submitGang @3 :List(Job);  # all of these start at once, or none; the reply has their ids
   }
 }
 

@@ -10,6 +10,7 @@
 namespace manager {
 
 inline constexpr std::uint64_t kUnknown = 1;  // a reply's code: no such worker, or no such attempt
+inline constexpr std::uint64_t kNoRoom = 2;   // for a gang
 
 inline auto user_and_state(Job::Reader job) {
   return std::pair(job.getUser(), job.getState());
@@ -49,7 +50,9 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
 
   varve::Reply apply(varve::TxId /*txid*/, Operation::Reader operation) override {
     if (operation.isRegister()) return enrol(operation.getRegister());
-    return operation.isSubmit() ? submit(operation.getSubmit()) : finish(operation.getFinish());
+    if (operation.isSubmitGang()) return submit_gang(operation.getSubmitGang());
+    if (operation.isSubmit()) return {.data = std::to_string(submit(operation.getSubmit()))};
+    return finish(operation.getFinish());
   }
 
   varve::Reply query(const varve::StateView& view, Question::Reader question) const override {
@@ -68,17 +71,24 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
   }
 
   static varve::Result<void> check_name(const std::string& submitter, Operation::Reader operation) {
-    const auto name = operation.isRegister() ? operation.getRegister().getName()
-                      : operation.isSubmit() ? operation.getSubmit().getUser()
-                                             : operation.getFinish().getWorker();
-    if (name == submitter.c_str() && submitter.starts_with("worker") != operation.isSubmit())
+    const auto name = varve::reader_of(submitter);
+    const auto is_own = [name](Job::Reader job) { return job.getUser() == name; };
+    if (submitter.starts_with("worker")) {
+      if (operation.isRegister() && operation.getRegister().getName() == name) return {};
+      if (operation.isFinish() && operation.getFinish().getWorker() == name) return {};
+    } else if (operation.isSubmitGang()) {
+      bool all_are_own = true;
+      for (const Job::Reader job : operation.getSubmitGang()) all_are_own &= is_own(job);
+      if (all_are_own) return {};
+    } else if (operation.isSubmit() && is_own(operation.getSubmit())) {
       return {};
+    }
     return varve::fail(varve::ErrorCode::kPermission, "workers and users act only as themselves");
   }
 
   // A worker that registers again has lost its processes.
   varve::Reply enrol(Worker::Reader worker) {
-    lose(worker.getName());
+    lose(varve::string_of(worker.getName()));
     workers.put(worker);
     leases.set_lease(worker.getName(),
                      std::chrono::milliseconds(std::max(worker.getLeaseMs(), 1U)));
@@ -93,7 +103,7 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
     place_queued();
   }
 
-  varve::Reply submit(Job::Reader wanted) {
+  std::uint64_t submit(Job::Reader wanted) {
     const std::uint64_t id = counters.get().getLastJob() + 1;
     counters.change([id](Counters::Builder next) { next.setLastJob(id); });
     jobs.put(wanted, [&](Job::Builder job) {
@@ -102,7 +112,17 @@ class Manager : public varve::RecordState<Operation, Question, Page> {
       job.setSubmittedUs(transaction_time(*this).time_since_epoch().count());
     });
     for (const Job::Reader job : jobs.equal_to(id)) place(job);
-    return {.data = std::to_string(id)};
+    return id;
+  }
+
+  varve::Reply submit_gang(capnp::List<Job>::Reader gang) {
+    std::string ids;
+    for (const Job::Reader wanted : gang) {
+      const std::uint64_t id = submit(wanted);
+      if (jobs.find(id)->getState() != State::RUNNING) throw varve::Rollback({.code = kNoRoom});
+      ids.append(ids.empty() ? "" : " ") += std::to_string(id);
+    }
+    return {.data = ids};
   }
 
   varve::Reply finish(Job::Reader report) {

@@ -1,6 +1,6 @@
 """A client for the HTTP interface of any Varve service. It needs only the standard library.
 
-It retries at each server in turn, numbers its writes, and waits for changes. You may copy it.
+It retries at each server in turn, gives each write a key, and waits for changes. You may copy it.
 """
 import base64
 import contextlib
@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 Json = dict[str, Any]
+RETRY_WRITE_S = 300  # half of the time for which a service keeps an Idempotency-Key
 
 
 class Refused(Exception):
@@ -62,21 +63,12 @@ class Client:
         self.authorities, self.read_at = folder / "authorities.pem", 0
         self.revoked: set[tuple[bytes, bytes]] = set()
         self.connection: http.client.HTTPConnection | None = None
-        self.name, self.number = uuid.uuid4().hex, 1
         self.journal: dict[str, str] = {}  # of the first reply; each later request demands it
         self.read_revocations()
 
     def submit(self, transaction: Json) -> Json:
         """It takes effect once, however often it is sent."""
-        headers = {"Varve-Client": self.name, "Varve-Number": str(self.number)}
-        try:
-            reply = self.post("submit", transaction, headers)
-        except BaseException:
-            # The number may be used up, so it must not name another transaction.
-            self.name, self.number = uuid.uuid4().hex, 1
-            raise
-        self.number += 1
-        return reply
+        return self.post("submit", transaction, {"Idempotency-Key": uuid.uuid4().hex})
 
     def query(self, question: Json) -> Json:
         return self.post("query", question, {})
@@ -95,7 +87,8 @@ class Client:
             last = reply
 
     def post(self, route: str, body: Json, headers: dict[str, str], wait_s: int = 0) -> Json:
-        end = time.monotonic() + self.patience_s + wait_s
+        patience_s = min(self.patience_s, RETRY_WRITE_S) if route == "submit" else self.patience_s
+        end = time.monotonic() + patience_s + wait_s
         pause_s = 0.1
         while True:
             try:

@@ -55,7 +55,7 @@ int main(int argc, char** argv) {
   auto engine = open(argv[1], argv[2], state);
   if (!engine) return std::cerr << engine.error().text() << "\n", 1;
   // The next start loads this image, and only the log behind it. Only an active copy writes one.
-  (*engine)->checkpoint();
+  (void)(*engine)->checkpoint();
   for (std::string line; std::getline(std::cin, line);) {
     capnp::MallocMessageBuilder message;
     const auto operation = message.initRoot<scheduler::Operation>();

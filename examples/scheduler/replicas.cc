@@ -77,7 +77,7 @@ void print_jobs(const Machine& machine, varve::TxId txid) {
   const varve::View view =
       must(machine.replica->view(varve::AtLeast{txid, std::chrono::minutes(1)}));
   for (const scheduler::Job::Reader job : machine.state.waiting.in(*view.state()))
-    std::cout << machine.name << " has " << job.getCommand().cStr() << "\n";
+    std::cout << machine.name << " has " << varve::string_of(job.getCommand()) << "\n";
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class Scheduler : public varve::RecordState<Operation> {
   varve::Reply start(capnp::Text::Reader worker) {
     if (!workers.contains(worker) || waiting.empty()) return {};
     const Job::Reader job = *waiting.begin();
-    const varve::Reply reply{.code = job.getId(), .data = job.getCommand()};
+    const varve::Reply reply{.code = job.getId(), .data = varve::string_of(job.getCommand())};
     running.put({}, [&](auto run) { run.setJob(job.getId()), run.setWorker(worker); });
     waiting.erase(reply.code);
     return reply;

@@ -76,7 +76,9 @@ class Calls final : private detail::CallHook {
   using Function = std::function<Result<Reply>(Call&, typename detail::Typed<Message>::Reader)>;
 
   Calls(StateMachine& machine, Function function)
-      : CallHook(machine), function_(std::move(function)) {}
+      : CallHook(machine), function_(std::move(function)) {
+    detail::note_member(machine, *this);
+  }
   Calls(const Calls&) = delete;
 
  private:
@@ -110,7 +112,9 @@ class SubmitterRule final : private detail::SubmitterHook {
                                               typename detail::Typed<Transaction>::Reader)>;
 
   SubmitterRule(StateMachine& machine, Function function)
-      : SubmitterHook(machine), function_(std::move(function)) {}
+      : SubmitterHook(machine), function_(std::move(function)) {
+    detail::note_member(machine, *this);
+  }
   SubmitterRule(const SubmitterRule&) = delete;
 
  private:

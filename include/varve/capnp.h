@@ -17,7 +17,8 @@
 // nonsense of them. MessageBytes gives the canonical form, and a copied struct keeps the fields
 // that this program does not know. A builder leaves old bytes behind when a union changes its
 // member. They look like such fields, so they are cleared only in the root of make_message(), and
-// in apply() for the types of the state's schema. Apart from them, equal values have equal bytes.
+// in apply() for the types of the state's schema. The leader refuses a transaction that still has
+// such bytes. Apart from them, equal values have equal bytes.
 #pragma once
 
 #include <capnp/any.h>
@@ -86,6 +87,15 @@ class MessageBytes {
   kj::Array<capnp::word> words_;
   const detail::MessageCheck* check_ = nullptr;
 };
+
+// A text of a message with all its bytes, and the reverse. Cap'n Proto's own conversions between a
+// text and a std::string end at the first zero byte. The Reader is valid as long as the string.
+inline std::string string_of(capnp::Text::Reader text) {
+  return {text.begin(), text.size()};
+}
+inline capnp::Text::Reader reader_of(const std::string& text) {
+  return {text.c_str(), text.size()};
+}
 
 // Fills a new message: fill(T::Builder).
 template <typename T, typename Fill>

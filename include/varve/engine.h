@@ -49,7 +49,7 @@ struct Options {
   // majority accepts it as the writer for this long.
   std::chrono::milliseconds quorum_patience{10'000};  // 100 ms .. 1 h
 
-  // A way out when apply() throws at a transaction that is durable (see varve/state_machine.h). The
+  // A way out when a transaction that is durable stops each start (see varve/state_machine.h). The
   // engine writes a record into the log, and every replica skips this one transaction from then on.
   // Its effects are lost, even if somebody was told that it is durable. A transaction that apply()
   // takes is not skipped. 0: none. Remove the option after the start.
@@ -111,12 +111,13 @@ struct Options {
   // same one. No commit waits for it. Empty: each commit needs both nodes.
   std::string arbiter;
 
-  // A start fails when a new build replays the log to another state than the last process had: its
+  // A start fails when it replays the log to another state than the log's writer had: its
   // apply() has changed, and StateMachine::versions() does not say so. True: it goes on with the
   // new state, which rewrites the past. Remove the option after the start.
   bool accept_changed_replay = false;
-  // For that check, and to name a transaction that kills the process, a page in the image directory
-  // is mapped into memory. When its file system fails, the process may end with SIGBUS.
+  // A page in the image directory is mapped into memory. It extends that check to the last second
+  // before a crash, names a transaction that kills the process, and says what a killed leader has
+  // acknowledged. When its file system fails, the process may end with SIGBUS.
   bool apply_notes = true;
 
   // A start makes a journal without nodes if the address has none, and image_directory has never
@@ -131,11 +132,6 @@ struct Options {
   // crashes in apply(). Empty: the program's file and its libraries do. Set it when apply() is not
   // machine code, as in a JVM.
   std::string build;
-
-  // Varve stops a program only on proof of a mistake, and reports a suspicion (Status::suspicions).
-  // True: a suspicion refuses the transaction, fails the checkpoint or stops the replica. See
-  // docs/programming/change-your-program.md.
-  bool stop_on_suspicion = false;
 
   // checkpoint_transactions and checkpoint_log_bytes count only when the log has also outgrown the
   // last image. With false the images of a large state can cost many times as much as its log.
@@ -254,8 +250,12 @@ struct Status {
   // One entry for each kind that this journal has. A replica tells the same to `varve ha status`.
   std::vector<BackgroundWork> background;
 
-  // Signs of a mistake in the program: the first one of each kind. See Options::stop_on_suspicion.
-  std::vector<std::string> suspicions{};
+  // The transactions at which apply() has thrown, and which this process has skipped as the leader.
+  struct Skips {
+    std::uint64_t count = 0;
+    TxId last_txid;
+    std::string last_exception;
+  } skips{};
 
   // See varve/timers.h.
   struct Timing {
@@ -287,7 +287,7 @@ class Engine {
   // returns when transactions can be submitted. See Options::create_if_missing. `machine` must
   // outlive the engine and belongs to its thread until close(). When it fails, nothing is lost, and
   // nothing on disk has changed but what recovery itself does (docs/internals/recovery.md).
-  static Result<std::unique_ptr<Engine>> open(Options options, StateMachine& machine);
+  static Result<std::unique_ptr<Engine>> open(Options options, detail::SizedState machine);
 
   // Calls close() if you have not. Any thread but "varve-loop".
   virtual ~Engine() = default;
@@ -302,8 +302,9 @@ class Engine {
   // Blocks while queue_bytes_max is reached. On "varve-loop" it never blocks, and the queue grows
   // beyond that bound.
   //
-  // Errors: kTooLarge, and kRefused by StateMachine::validate(): these concern this transaction
-  // only. kClosed, kNoSpace, kFenced, kIo, and kOutcomeUnknown: then ask outcome().
+  // Errors: kTooLarge, and kRefused by validate() or after an exception of apply(): these concern
+  // this transaction only. kClosed, kNoSpace, kFenced, kIo, and kOutcomeUnknown: then ask
+  // outcome().
   //
   // No holes: after a refused transaction, every later one is refused too, from any thread, until
   // the completion of the first one has returned. So `start job` is never committed when the
@@ -329,8 +330,8 @@ class Engine {
   // All may be called while another thread calls close(): they answer, or fail with kClosed.
 
   // What became of a transaction whose submission ended with kOutcomeUnknown. Ask an engine that
-  // was opened later. kCommitted: it is in the log, and in the state, unless an operator skipped it
-  // (Options::skip_transaction). kNever: it is not, and never will be. kUnknownYet: ask a later
+  // was opened later. kCommitted: it is in the log, and in the state, unless apply() has thrown
+  // at it. kNever: it is not, and never will be. kUnknownYet: ask a later
   // engine; or that part of the log is purged.
   virtual Result<Outcome> outcome(const Ticket& ticket) const = 0;
 
@@ -357,10 +358,11 @@ class Engine {
   // releases the directory. Every call waits for the end and returns the same result.
   virtual Result<void> close() = 0;
 
-  // Raises the log to the newest of StateMachine::versions(), and puts this program's schema in
-  // force. There is no way back but a restore. It makes an image before and after, and waits for
-  // both. A second call does what an interrupted one has left. kRefused: a replica of the last day,
-  // or a journal node, could not follow, or a replica is newer; kNotActive: this is a standby.
+  // Raises the log to the newest feature version and the newest of StateMachine::versions(), and
+  // puts this program's schema in force. There is no way back but a restore. It makes an image
+  // before and after, and waits for both. A second call does what an interrupted one has left.
+  // kRefused: a replica of the last day, or a journal node, could not follow, or a replica is
+  // newer; kNotActive: this is a standby.
   virtual Result<void> finalize_upgrade() = 0;
 
   // For a test on a "memory:" journal: moves its clock ahead by up to ten years, and returns when

@@ -1,14 +1,14 @@
 // Errors of the outside world (disk, bytes, peers, callers) are values: Result<T> is the value or
-// an Error.
+// an Error. The compiler warns when a Result is dropped.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
+#include "varve/detail/expected.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -35,15 +35,15 @@ enum class ErrorCode : std::uint8_t {
   kNotActive,  // this replica is a standby (varve/replica.h): ask the active one
   // Of numbered transactions only (varve/submission.h).
   kExpired,     // it, or its client, is forgotten
-  kOutOfOrder,  // one before it is missing
+  kOutOfOrder,  // one before it is missing, or its number belongs to another transaction
 };
 
 // The enumerator's name without the k, in snake_case: "no_space".
 std::string_view to_string(ErrorCode code);
 
 // Why an operation failed, where one code has several reasons. Code that must tell errors apart
-// asks for the cause, and never reads the text. A cause stays in its process: only the code and the
-// text cross the wire.
+// asks for the cause, and never reads the text. Only kSkipped crosses the wire. Each other cause
+// stays in its process.
 enum class ErrorCause : std::uint8_t {
   kNone,         // the code says all that is known
   kPurged,       // the log no longer has the transactions; a newer image has their effect
@@ -51,6 +51,7 @@ enum class ErrorCause : std::uint8_t {
   kJournalLost,  // the journal lacks data that it had, and that the next start needs
   kPathLost,     // an open file or directory was deleted, moved or mounted over
   kStaleHandle,  // a file server no longer knows an open file (ESTALE)
+  kSkipped,      // of kRefused: apply() has failed, and the transaction has used up its number
 };
 
 // Its text is one line: what was being done, to which file or peer, at which offset or txid, what

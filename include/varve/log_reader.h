@@ -18,8 +18,8 @@
 // told.
 //
 // It gives each transaction that the replicas have applied, once. That includes those which apply()
-// has answered with "no": the log does not have the replies. It leaves out a transaction that an
-// operator had skipped before the reader was opened. skipped() tells of a later skip.
+// has answered with "no": the log does not have the replies. It leaves out a transaction that the
+// leader or an operator had skipped before the reader was opened. skipped() tells of a later skip.
 //
 // In a file:// journal the last transactions before a pause come about a second late: only then
 // does the writer note on the disk that they are committed.
@@ -66,6 +66,7 @@ struct LogEntry {
   Bytes transaction;          // as it was submitted, 8-byte aligned
   std::optional<SubmissionId> id{};  // of a numbered one
   std::vector<ExpiredTimer> expired{};  // not empty: it is an expiry, and `transaction` is empty
+  std::string submitter{};              // as submitter_of() in varve/state_machine.h
 };
 
 class LogReader {

@@ -84,7 +84,9 @@ class RecordIndex final : public IndexedRecords<Map, key_of> {
       : Indexed(
             map.map_.add_index({detail::key_of_record<Reader, key_of, Indexed::InIndex::give>,
                                 detail::sample_of_key<Key>(), detail::FrozenAs<Indexed>::make})),
-        map_(map.map_) {}
+        map_(map.map_) {
+    detail::note_member(map_.machine(), *this);
+  }
 
   // As RecordMap::in().
   const Indexed& in(const StateView& view) const {

@@ -41,15 +41,16 @@ class RecordMap final : public Records<Record, key_of> {
   using All = Records<Record, key_of>;
   using Key = typename Records<Record, key_of>::Key;
 
-  // `state`: the RecordState that has this map as a member. `name`: in images and for viewers, up
-  // to 64 bytes of [a-z0-9_]. An image is loaded by the names of its maps, so a name stays as it
-  // is. A new map is empty after the load of an older image.
+  // `state`: the RecordState that has this map as a member. `name`: in images and for viewers. An
+  // image is loaded by the names of its maps, so a name stays as it is. A new map is empty after
+  // the load of an older image.
   RecordMap(RecordMaps& state, const std::string& name)
       : All(detail::RecordSource()),
         map_(state, name, detail::check_of<Record>(),
              {All::key_function(), detail::sample_of_key<Key>(), detail::FrozenAs<All>::make},
              std::is_same_v<Key, detail::OnlyKey>) {
     this->record_source_ = map_.source();
+    detail::note_bytes(detail::machine_of(state), detail::ObjectBytes::of(*this));
   }
 
   // Inserts a copy of the record, or replaces the one with the same key.
@@ -64,24 +65,24 @@ class RecordMap final : public Records<Record, key_of> {
   }
 
   // Changes the record with this key; when its key changes, it moves. False when there is none.
-  // change(Record::Builder) works on a copy, which then replaces the record. So finish one change
-  // of a record before you begin the next: a change or an erase of that record within `change` is
-  // lost.
-  template <typename = void>
+  // change(Record::Builder) works on a copy, which then replaces the record. So it throws
+  // std::logic_error when `change` has changed or erased that record through the map. It also
+  // throws when another record has the new key: to replace that record, erase it first.
+  template <detail::NoWholeNumber = Key>
   bool change(const Key& key, const detail::ChangeOf<Record>& change) {
     return map_.change(detail::parts_of_key(key), change);
   }
   bool change(const detail::WholeKey<Key>& key,
-              const detail::ChangeOf<Record>& change) requires detail::HasText<Key> {
+              const detail::ChangeOf<Record>& change) requires detail::TakenWhole<Key> {
     return map_.change(key.parts, change);
   }
 
   // False when there is none.
-  template <typename = void>
+  template <detail::NoWholeNumber = Key>
   bool erase(const Key& key) {
     return map_.erase(detail::parts_of_key(key));
   }
-  bool erase(const detail::WholeKey<Key>& key) requires detail::HasText<Key> {
+  bool erase(const detail::WholeKey<Key>& key) requires detail::TakenWhole<Key> {
     return map_.erase(key.parts);
   }
   void clear() { map_.clear(); }

@@ -6,13 +6,14 @@
 //
 //   for (const Job::Reader job : jobs.all().reversed().first(10)) ...  // the ten highest keys
 //
-// A range is valid as long as its map or view. A loop may change the map: the loop goes on with the
-// next key in its direction. Each function looks at the map as it is now, so call has_more() before
-// a loop that erases. Finding the ends of a range takes as long as finding a key.
+// A range is valid as long as its map or view. A loop may change the map. It visits each record
+// that the range had when the loop began, once, if that record is still in the range. Finding the
+// ends of a range takes as long as finding a key.
 //
 // A range is a std::ranges::forward_range, so the algorithms and views of std::ranges take it.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -28,7 +29,11 @@
 namespace varve {
 
 template <typename Reader, typename Key, typename Value>
+class RecordsAfter;
+
+template <typename Reader, typename Key, typename Value>
 class RecordRange {
+  using After = RecordsAfter<Reader, Key, Value>;
   static constexpr bool kIsOfIndex = std::is_same_v<Value, detail::NoValue> && requires(Key key) {
     key.second;
   };
@@ -36,15 +41,12 @@ class RecordRange {
  public:
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
   // key, and the map's key.
-  template <typename = void>
-  RecordRange after(const Key& key) const {
-    return after_parts(parts_of(key));
+  template <detail::NoWholeNumber = Key>
+  After after(const Key& key) const {
+    return After(bounded(parts_of(key), &detail::RangeState::after));
   }
-  RecordRange after(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
-    if constexpr (detail::PlainKey<Key>)
-      return after_parts(key.parts);
-    else
-      return after_parts(parts_of(key.whole()));
+  After after(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+    return After(bounded(key, &detail::RangeState::after));
   }
   template <typename Given>
   requires(kIsOfIndex && !detail::NamesKey<Given, Key>) RecordRange after(Given&& /*one*/)
@@ -53,8 +55,16 @@ class RecordRange {
                   "after() of an index takes two keys: after({key_in_index, key_in_map})");
     return *this;
   }
-  // The same records from the highest key down. A later after() or first() follows that order, so
-  // call reversed() before after() to page backwards. Throws std::logic_error after first().
+  // Only the records that come before this key, in the direction of the range.
+  template <detail::NoWholeNumber = Key>
+  RecordRange until(const Key& key) const {
+    return bounded(parts_of(key), &detail::RangeState::until);
+  }
+  RecordRange until(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+    return bounded(key, &detail::RangeState::until);
+  }
+  // The same records from the highest key down. A later after(), until() or first() follows that
+  // order. It does not compile after after(), and throws std::logic_error after first().
   RecordRange reversed() const {
     RecordRange other = *this;
     other.state_.reverse();
@@ -69,7 +79,8 @@ class RecordRange {
 
   std::size_t size() const { return state_.size(); }
   bool empty() const { return state_.empty(); }
-  // Whether first() has left records out.
+  // Whether first() has left records out. The first answer after a loop is that from before the
+  // loop, unless the program has asked before the loop too.
   bool has_more() const { return state_.has_more(); }
 
   class Iterator {
@@ -111,13 +122,42 @@ class RecordRange {
     else
       return detail::parts_of_key(key);
   }
-  RecordRange after_parts(const detail::KeyParts& key) const {
+  using Bound = void (detail::RangeState::*)(const detail::KeyParts&);
+  RecordRange bounded(const detail::KeyParts& key, Bound bound) const {
     RecordRange rest = *this;
-    rest.state_.after(key);
+    (rest.state_.*bound)(key);
     return rest;
+  }
+  template <std::same_as<detail::WholeKey<Key>> Whole>
+  RecordRange bounded(const Whole& key, Bound bound) const {
+    if constexpr (detail::PlainKey<Key>) {
+      return bounded(key.parts, bound);
+    } else {
+      const Key whole = key.whole();
+      detail::KeyParts parts = parts_of(whole);
+      parts.is_truncated = key.parts.is_truncated;
+      return bounded(parts, bound);
+    }
   }
 
   detail::RangeState state_;
+};
+
+// The result of after(). Its pages would never advance after reversed().
+template <typename Reader, typename Key, typename Value>
+class RecordsAfter : public RecordRange<Reader, Key, Value> {
+  using Range = RecordRange<Reader, Key, Value>;
+
+ public:
+  explicit RecordsAfter(const Range& range) : Range(range) {}
+  RecordsAfter& operator=(const Range& range) { return Range::operator=(range), *this; }
+
+  Range reversed() const {
+    static_assert(sizeof(Key) == 0,
+                  "after(key).reversed(): to page backwards, write reversed().after(key); for the "
+                  "same records as before, the highest ones above the key, reversed().until(key)");
+    return *this;
+  }
 };
 
 // Makes a list of Cap'n Proto with a copy of each element of the range, and returns that list. The
@@ -147,4 +187,7 @@ List copy_to_list(Range&& range, std::type_identity_t<Builder> parent,
 // An iterator has a copy of its range, so it may outlive that range.
 template <typename Reader, typename Key, typename Value>
 inline constexpr bool std::ranges::enable_borrowed_range<varve::RecordRange<Reader, Key, Value>> =
+    true;
+template <typename Reader, typename Key, typename Value>
+inline constexpr bool std::ranges::enable_borrowed_range<varve::RecordsAfter<Reader, Key, Value>> =
     true;

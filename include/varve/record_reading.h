@@ -21,8 +21,11 @@
 namespace varve {
 
 // A Reader is valid until apply() returns, or as long as the frozen state is there. A Reader shows
-// the record as it was found, also after a change of the map. A loop may change the map: the loop
-// goes on with the next higher key. A map is a std::ranges::forward_range.
+// the record as it was found, also after a change of the map. A loop may change the map. It visits
+// the keys that were there when it began, if they still exist, and sees their present records. A
+// map is a std::ranges::forward_range.
+//
+// A number that the key cannot hold matches no record, in each function.
 //
 // key_of gives a record's key: a member function of its Reader, or a function of your own that
 // takes the Reader. Keys are ordered by <. Text is a std::string as a key, also in a pair or a
@@ -72,11 +75,11 @@ class Records {
 
   std::size_t size() const { return record_source_.size(); }
   bool empty() const { return record_source_.size() == 0; }
-  template <typename = void>
+  template <detail::NoWholeNumber = Key>
   bool contains(const Key& key) const {
     return record_source_.contains(detail::parts_of_key(key));
   }
-  template <typename = void>
+  template <detail::NoWholeNumber = Key>
   std::optional<Reader> find(const Key& key) const {
     return find_by_parts(detail::parts_of_key(key));
   }
@@ -86,7 +89,7 @@ class Records {
   std::default_sentinel_t end() const { return {}; }
   // for (const Attempt::Reader attempt : attempts.from({job, 0})): begins at the first key that is
   // not smaller.
-  template <typename = void>
+  template <detail::NoWholeNumber = Key>
   Range from(const Key& key) const {
     return from_parts(detail::parts_of_key(key));
   }
@@ -95,7 +98,7 @@ class Records {
   using Ranged = RecordRange<Reader, Key, Bytes>;
   Ranged all() const { return Ranged(record_source_); }
   // The records whose keys, which are pairs or tuples, begin with these parts:
-  // attempts.equal_to(job). A number that its part cannot hold matches no record.
+  // attempts.equal_to(job).
   Ranged equal_to(const auto&... parts) const {
     Ranged range(record_source_);
     detail::narrow_to<Key, false>(range.state_, parts...);
@@ -108,15 +111,16 @@ class Records {
     return range;
   }
 
-  // The same for keys with the texts of a record or a transaction. The three functions above are
-  // templates only so that the compiler prefers these overloads.
-  bool contains(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+  // The same for keys with whole numbers, and with the texts of a record or a transaction. The
+  // three functions above are templates only so that the compiler prefers these overloads.
+  bool contains(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
     return record_source_.contains(key.parts);
   }
-  std::optional<Reader> find(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+  std::optional<Reader> find(
+      const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
     return find_by_parts(key.parts);
   }
-  Range from(const detail::WholeKey<Key>& key) const requires detail::HasText<Key> {
+  Range from(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
     return from_parts(key.parts);
   }
 

@@ -35,6 +35,7 @@
 #include "varve/record_finder.h"
 #include "varve/record_map.h"
 #include "varve/state_machine.h"
+#include "varve/transient.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -65,8 +66,9 @@ class RecordMaps : public StateMachine {
  protected:
   explicit RecordMaps(capnp::StructSchema transaction);
 
-  // Frees a little of what no frozen state sees any more.
-  void reclaim();
+  // Runs one transaction, and undoes it if it throws.
+  using Apply = Reply (*)(RecordMaps&, TxId, Bytes);
+  Reply transact(Apply apply_bytes, TxId txid, Bytes transaction);
   // Checks the bytes, and gives the aligned message to `then`.
   using Validate = Result<void> (*)(const RecordMaps&, const capnp::word*);
   Result<void> check_and_validate(const detail::MessageCheck& check, Bytes transaction,
@@ -114,11 +116,14 @@ class RecordQueries : public RecordMaps {
 // queries.
 // Answer: the struct that query() puts into Reply::data. `varve query` prints it by its fields.
 //
+// A transaction is all or nothing. When apply() throws, Varve undoes its changes of maps, indexes,
+// values and timers. After a Rollback the submitter gets its reply, and else kRefused.
+//
 // Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
-// image: make other members anew from them in finish_load() and reset(). Varve loads or clears the
-// maps before it calls your override, which need not call its base class. So other threads must
-// read a view, and not the live maps. Put the records of a new state in reset(), because a start
-// drops those of the constructor.
+// image, so a start refuses any other member unless it is a Transient (varve/transient.h). Varve
+// loads or clears the maps before it calls your finish_load() or reset(), which need not call its
+// base class. So other threads must read a view, and not the live maps. Put the records of a new
+// state in reset(). A start refuses records of the constructor.
 //
 // While an engine has the state, only apply(), upgrade(), the function of a timer, reset() and a
 // load may change it, also by threads of their own. A change at any other time throws
@@ -152,10 +157,11 @@ class RecordState
   }
 
   Reply apply(TxId txid, Bytes transaction) final {
-    MessageView message(transaction, MessageView::kUnlimited);
-    Reply reply = apply(txid, message.root<Transaction>());
-    this->reclaim();
-    return reply;
+    const auto read_and_apply = [](RecordMaps& self, TxId its_txid, Bytes bytes) {
+      MessageView message(bytes, MessageView::kUnlimited);
+      return static_cast<RecordState&>(self).apply(its_txid, message.root<Transaction>());
+    };
+    return this->transact(read_and_apply, txid, transaction);
   }
 #pragma GCC diagnostic pop
 

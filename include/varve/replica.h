@@ -36,7 +36,8 @@ class ReignDoor;
 class ReignHold;
 class View;
 
-// The time in which one replica is the active one. A copy may outlive the replica.
+// The time in which one replica is the active one. It ends at the latest when holds() has been
+// false for one election timeout. A copy may outlive the replica.
 class Reign {
  public:
   explicit Reign(Epoch epoch, std::shared_ptr<const ReignHold> hold = nullptr,
@@ -209,11 +210,11 @@ struct ActiveReplica {
 
 // All functions of Engine work at a standby too, but for these: checkpoint() fails with kNotActive,
 // and so do submissions without ReplicaOptions::forward. status() says how far it is behind. After
-// an exception out of apply() a replica applies nothing more and does not lead: status().role is
-// kFailed, and status().failure names the transaction. It goes on by itself when a record in the
-// log says that the transaction is skipped. Replicas may close in any order: close() does not fail
-// because another replica has taken over, or the nodes have gone. The completions say what became
-// of the last transactions.
+// an exception out of apply() that no record in the log explains, a replica applies nothing more
+// and does not lead: status().role is kFailed, and status().failure names the transaction. It goes
+// on by itself when a record in the log says that the transaction is skipped. Replicas may close in
+// any order: close() does not fail because another replica has taken over, or the nodes have gone.
+// The completions say what became of the last transactions.
 class Replica : public Engine {
  public:
   // Loads the newest image, applies the log behind it, and returns as a standby that follows.
@@ -221,7 +222,7 @@ class Replica : public Engine {
   // above its beginning. kIo: the journal does not answer yet, or `listen` cannot be bound. kBusy:
   // a move or a restore to the journal is not finished. See start_patience for both.
   static Result<std::unique_ptr<Replica>> start(Options options, ReplicaOptions roles,
-                                                StateMachine& machine);
+                                                detail::SizedState machine);
 
   // Becomes the active replica, and fences the one before. The state stays: only what this replica
   // has not seen yet is applied. Returns when it takes transactions; active() is called then. At an
@@ -247,8 +248,9 @@ class Replica : public Engine {
   // kNotFound, kRefused, kBusy: that one is not connected, is not fit, or is too far behind.
   virtual Result<void> transfer_to(const std::string& name) = 0;
 
-  // The newest view, at once, on any thread. It is about a millisecond old while views are asked
-  // for, and up to a tenth of a second after a quiet time. It cannot fail, so it also shows a
+  // The newest view, at once, on any thread. It shows each write whose completion this replica has
+  // called. Other writes show after about a millisecond while views are asked for, and within a
+  // tenth of a second after a quiet time. It cannot fail, so it also shows a
   // state that Varve has found to be wrong. view(AtLeast{}) is as quick, and refuses such a state.
   // See also ReplicaOptions::views_on_demand.
   virtual View view() const = 0;

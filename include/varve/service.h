@@ -60,8 +60,8 @@ class Service {
 
   // For main(): takes the signals, and then does start() and run_until_signal(). So SIGTERM and
   // SIGINT also end a start that waits, which is no error, and SIGHUP never ends the process.
-  static Result<void> run_as_main(const std::string& file, StateMachine& machine);
-  static Result<void> run_as_main(ServiceOptions options, StateMachine& machine,
+  static Result<void> run_as_main(const std::string& file, detail::SizedState machine);
+  static Result<void> run_as_main(ServiceOptions options, detail::SizedState machine,
                                   const WorkBesideService& work = nullptr);
 
   // Starts the node and then the replica, and returns when the replica follows the log. With the
@@ -69,8 +69,9 @@ class Service {
   // restore. The node serves meanwhile. On a file: journal the replica leads at once. `machine`
   // must outlive the service. start() takes over no signal.
   // Errors: those of ServiceOptions::read(), EmbeddedNode::start() and Replica::start().
-  static Result<std::unique_ptr<Service>> start(const std::string& file, StateMachine& machine);
-  static Result<std::unique_ptr<Service>> start(ServiceOptions options, StateMachine& machine);
+  static Result<std::unique_ptr<Service>> start(const std::string& file,
+                                                detail::SizedState machine);
+  static Result<std::unique_ptr<Service>> start(ServiceOptions options, detail::SizedState machine);
 
   // Calls stop() if you have not.
   virtual ~Service() = default;

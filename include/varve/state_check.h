@@ -25,7 +25,7 @@ using MachineMaker = std::function<std::unique_ptr<StateMachine>()>;
 // - a machine that replays all transactions differs from the first machine;
 // - the records or the answers of a frozen view change with later transactions;
 // - reset() leaves something behind, or a function throws;
-// - a use of a map is suspicious: see has_more(), change(), and reset() of a RecordState.
+// - a RecordState has a plain member, or its constructor puts records.
 //
 // After the last transaction each timer expires, with the same checks.
 // The checker runs the newest version, and leaves out each transaction that validate() refuses. The
@@ -39,7 +39,12 @@ Result<void> check_state_machine(const MachineMaker& make,
 template <typename Machine>
 Result<void> check_state_machine(const std::vector<std::string>& transactions,
                                  const std::vector<std::string>& questions = {}) {
-  return check_state_machine([] { return std::make_unique<Machine>(); }, transactions, questions);
+  const auto make = [] {
+    auto machine = std::make_unique<Machine>();
+    [[maybe_unused]] const detail::SizedState sized(*machine);
+    return machine;
+  };
+  return check_state_machine(make, transactions, questions);
 }
 
 }  // namespace varve

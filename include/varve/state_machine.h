@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "varve/detail/machine_hooks.h"
@@ -21,6 +22,15 @@ namespace varve {
 struct Reply {
   std::uint64_t code = 0;
   std::string data;
+};
+
+// Thrown out of apply() of a RecordState, it undoes the transaction, and the submitter gets
+// `reply`. It is no std::exception, so a handler for those lets it pass.
+//
+//   if (!has_room(task)) throw varve::Rollback({.code = kNoRoom});
+struct Rollback {
+  explicit Rollback(Reply its_reply) : reply(std::move(its_reply)) {}
+  Reply reply;
 };
 
 // The state as it was at one txid. It never changes, and any thread may read and destroy it.
@@ -55,7 +65,7 @@ struct PartChecksum {
 // How Varve makes sure that an image has the state of its txid. See StateMachine::image_check().
 enum class ImageCheck : std::uint8_t {
   // As kChecksums. Varve also runs the producers for 256 KiB right after freeze_for_image(), on
-  // a worker thread. Other records in the image are a suspicion (Options::stop_on_suspicion).
+  // a worker thread. Other records in the image fail the checkpoint.
   kRecords,
   // The image has the state's checksums. The same build refuses it when it loads another state.
   kChecksums,
@@ -69,13 +79,14 @@ enum class ImageCheck : std::uint8_t {
 //
 // Errors:  when the state cannot take a transaction, apply() says so in its Reply, and it must say
 //          the same on every replica. An exception out of apply() is a bug, and the transaction is
-//          durable already. Then the engine applies nothing more and writes no image. Status::role
-//          is kFailed, and Status::failure names the transaction. Transactions under way end with
-//          kOutcomeUnknown, later ones with kClosed. Do not serve the state any more: it is as the
-//          exception left it. Every start fails at the same transaction, until apply() is mended or
-//          `varve ha skip` or Options::skip_transaction names it. The same holds when one build
-//          has crashed twice at a transaction. It is better to refuse such transactions in
-//          validate().
+//          durable already. A RecordState undoes that transaction, and its submitter gets kRefused.
+//          Varve cannot undo a transaction of any other machine. Then the engine applies nothing
+//          more and writes no image. Status::role is kFailed, and Status::failure names the
+//          transaction. Transactions under way end with kOutcomeUnknown, later ones with kClosed.
+//          Do not serve the state any more: it is as the exception left it. Every start fails at
+//          the same transaction, until apply() is mended or `varve ha skip` or
+//          Options::skip_transaction names it. The same holds when one build has crashed twice at a
+//          transaction.
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
@@ -86,9 +97,8 @@ class StateMachine {
   // It runs on the threads that submit, several at once, while apply() changes the state: do not
   // read the state here without a lock of your own. The bytes have the alignment that the submitter
   // gave them. See check_message() in varve/capnp.h.
-  // Without a compiled schema, a replica also asks it on a worker thread about what another build
-  // has written, and reports an error. With Options::stop_on_suspicion it asks on "varve-loop"
-  // before apply(), and stops at an error.
+  // Without a compiled schema, a replica also asks it on "varve-loop" before it applies what
+  // another build has written. An error stops that replica as outdated.
   virtual Result<void> validate(Bytes /*transaction*/) const { return {}; }
 
   // Applies one committed transaction. The result must depend on nothing but the state and these
@@ -133,9 +143,9 @@ class StateMachine {
   }
 
   // Adds a checksum for each part of the state. Equal parts must give equal ones. It is called
-  // after each frame, so keep them up to date in apply(). With them a start notices that a new
-  // build replays the log in another way (Options::accept_changed_replay). A RecordState has them.
-  // Without them Varve compares the replies, where a difference is only a suspicion.
+  // after each frame, so keep them up to date in apply(). The log has them, so a replica notices
+  // that it replays the log in another way (Options::accept_changed_replay). A RecordState has
+  // them. Without them Varve compares the replies.
   virtual void add_checksums(std::vector<PartChecksum>& /*parts*/) const {}
 
   // Answers a question of Client::query() from `view`, which freeze() has made. It runs on worker
@@ -168,5 +178,10 @@ class StateMachine {
 inline detail::MachineHooks& detail::MachineHooks::of(const StateMachine& machine) {
   return machine.hooks_of_varve_;
 }
+
+// For apply(): the name in the certificate of the transaction's submitter, as the log has it. The
+// name is empty without TLS, for a replica's own process, for an expiry, in a query, and before the
+// log has feature version 6.
+std::string submitter_of(const StateMachine& machine);
 
 }  // namespace varve

@@ -30,15 +30,18 @@ struct ClientId {
 // Names one transaction of one client.
 //
 // The client counts its transactions: 1, 2, 3, ... A number is used up when its transaction is in
-// the log, also if the state machine said no. So there is never a gap in what takes effect:
+// the log, also if the state machine said no or has thrown (ErrorCause::kSkipped). So there is
+// never a gap in what takes effect:
 //
 //   the next number          takes effect
 //   one of the last 64       the first answer again, with the first txid. Or kExpired, when its
 //                            Reply::data had more than 1 KiB and is not kept any more: a replica
 //                            has the newest 64 MiB of these, and none from before its image.
+//   the same, other bytes    kOutOfOrder: the number belongs to another transaction
 //   an older one             kExpired: it took effect, and nobody knows the answer any more
-//   a later one              kOutOfOrder: one before it did not get into the log. Submit again from
-//                            that one on.
+//   a later one              kOutOfOrder: one before it did not get into the log. The text names
+//   the
+//                            next number.
 //   of a forgotten client    kExpired: nobody knows whether it took effect
 struct SubmissionId {
   ClientId client;

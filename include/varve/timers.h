@@ -30,8 +30,7 @@ using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
 // For apply(), upgrade() and the function of a timer: the leader's wall clock when it wrote this
 // transaction. The result is equal on each replica and at each replay. A wall clock can step, so
 // use the result for stamps, and timers for durations. In a query or a call the result is the time
-// of the view's last transaction. After the load of an image that time is 0 until the next
-// transaction, so do not use it as the current time.
+// of the view's last transaction, so it is not the current time.
 inline WallTime transaction_time(const StateMachine& machine) {
   const detail::StateFacts* const view = detail::MachineHooks::facts_of_view(machine, true);
   return WallTime(std::chrono::microseconds(
@@ -51,7 +50,8 @@ class Timers {
     Key(capnp::Text::Reader given) : text(given.begin(), given.size()) {}
     std::string_view text;
   };
-  // The function has the duties of apply(), and may set the timer again.
+  // The function has the duties of apply(), and may set the timer again. When it throws, the expiry
+  // is undone, and the leader tries again after a pause.
   using OnExpiry = std::function<void(const std::string& key)>;
 
   static constexpr std::size_t kKeyBytesMax = 1024;
@@ -66,16 +66,17 @@ class Timers {
   Timers(const Timers&) = delete;
   ~Timers();
 
-  // These two replace the key's timer. kInvalidArgument: the key, the duration or the time is out
-  // of range, and nothing has changed.
+  // These two replace the key's timer, and return true. They throw std::invalid_argument when the
+  // key, the duration or the time is out of range. Before the log has feature version 6 they return
+  // false instead, because stored logs must replay as they did.
   //
   // A lease is due when a leader could take renewals for the whole duration, and got no renewal.
   // Time without a leader does not count: a new term gives each lease its duration and one election
   // timeout.
-  Result<void> set_lease(Key key, std::chrono::milliseconds duration);
+  bool set_lease(Key key, std::chrono::milliseconds duration);
   // A deadline is due when the leader's wall clock has passed its time. A failover does not
   // postpone a deadline. The deadlines of all sets expire in the order of their times.
-  Result<void> set_at(Key key, WallTime deadline);
+  bool set_at(Key key, WallTime deadline);
   // False: the key has no timer.
   bool cancel(Key key);
 
@@ -106,7 +107,7 @@ class Timers {
   // kNotActive: this replica does not lead, or Reign::holds() is false.
   //
   // In apply() the state alone decides: the call succeeds on each replica if the key has a lease.
-  // The leader renews that lease, but cannot stop an expiry that is under way. set_lease() can.
+  // It sets that lease anew, so it also stops an expiry that is under way.
   Result<void> renew(Key key) const;
 
  private:

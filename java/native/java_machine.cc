@@ -93,7 +93,7 @@ Reply JavaMachine::apply(TxId txid, Bytes transaction) {
   const auto number = static_cast<jlong>(txid.value);
   const bool fits = bytes.size() <= exchange_.size();
   if (fits) std::ranges::copy(bytes, exchange_.begin());
-  jobject large_reply = or_throw(
+  jobject large_reply = or_throw_after_undo(
       call, fits ? call.invoke(apply_, version_now(), number, static_cast<jint>(bytes.size()))
                  : call.invoke(apply_large_, version_now(), number, bytes));
   if (large_reply != nullptr) return reply_of(call.bytes_of(large_reply));
@@ -102,7 +102,15 @@ Reply JavaMachine::apply(TxId txid, Bytes transaction) {
 
 void JavaMachine::upgrade(std::uint32_t to) {
   JavaCall call(*callbacks_);
-  or_throw(call, call.invoke(upgrade_, static_cast<jint>(to)));
+  or_throw_after_undo(call, call.invoke(upgrade_, static_cast<jint>(to)));
+}
+
+// For a call that changes the state. A MapState undoes its own changes.
+jobject JavaMachine::or_throw_after_undo(JavaCall& call, Result<jobject> result) {
+  if (!result && !call.lacks_memory())
+    detail::MachineHooks::of(*this).has_undone =
+        call.invoke(has_undone_).value_or(nullptr) != nullptr;
+  return or_throw(call, std::move(result));
 }
 
 void JavaMachine::add_checksums(std::vector<PartChecksum>& parts) const {

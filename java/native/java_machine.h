@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "java/native/java_call.h"
-#include "library/state/suspicions.h"
 #include "varve/state_machine.h"
 
 namespace varve::java {
@@ -26,7 +25,7 @@ struct JavaView final : StateView {
   const Result<SharedObject> object;
 };
 
-class JavaMachine final : public StateMachine, public SuspectingMachine {
+class JavaMachine final : public StateMachine {
  public:
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
@@ -52,6 +51,7 @@ class JavaMachine final : public StateMachine, public SuspectingMachine {
  private:
   class Producer;
   void version_has_changed() override;
+  jobject or_throw_after_undo(JavaCall& call, Result<jobject> result);
   jint version_now() const { return static_cast<jint>(version()); }
   std::shared_ptr<const StateView> view_from(const JavaMethod& method);
   Result<void> take_chunk(std::uint32_t chunk, const RecordView& records);
@@ -75,6 +75,7 @@ class JavaMachine final : public StateMachine, public SuspectingMachine {
   const JavaMethod apply_{"apply", "(IJI)[B"};
   const JavaMethod apply_large_{"applyLarge", "(IJ[B)[B"};
   const JavaMethod upgrade_{"upgrade", "(I)V"};
+  const JavaMethod has_undone_{"hasUndone", "()[B"};
   const JavaMethod checksum_{"checksum", "(I)V"};
   const JavaMethod view_{"view", "(I)Ljava/lang/Object;"};
   const JavaMethod query_{"query", "(Ljava/lang/Object;[B)[B"};

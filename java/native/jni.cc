@@ -65,8 +65,7 @@ std::string status_of(Service* service) {
   out.number(status.program.version).number(status.lease.count());
   out.number(status.checkpoint.last_txid.value).bytes(status.checkpoint.last_error);
   out.number(service->replica().port()).number(service->http_port());
-  out.number(status.suspicions.size());
-  for (const std::string& text : status.suspicions) out.bytes(text);
+  out.number(status.skips.count);
   return out.take();
 }
 
@@ -203,14 +202,6 @@ NATIVE(void, reload, jlong handle) {
   });
 }
 
-// It waits for nothing, so the threads of the state machine may call it.
-NATIVE(void, suspect, jlong handle, jbyteArray text) {
-  answer_or_throw<void>(env, kVarveException, [&] {
-    session_of(handle).suspect(from_java(env, text));
-    return ok();
-  });
-}
-
 NATIVE(jbyteArray, status, jlong handle) {
   return answer<jbyteArray>(env, [&] { return session_of(handle).service().map(status_of); });
 }
@@ -219,13 +210,6 @@ NATIVE(jbyteArray, leader, jlong handle) {
   return ask_replica<jbyteArray>(env, handle, [](Replica& replica) -> Result<std::string> {
     ASSIGN_OR_RETURN(const ActiveReplica active, replica.active());
     return active.name;
-  });
-}
-
-NATIVE(jboolean, stopsOnSuspicion, jbyteArray options) {
-  return answer<jboolean>(env, [&]() -> Result<bool> {
-    ASSIGN_OR_RETURN(const ServiceOptions all, service_options_of(from_java(env, options)));
-    return all.engine.stop_on_suspicion;
   });
 }
 

@@ -110,11 +110,6 @@ class Session {
   // Destroys the service or the client. Then every operation has its event.
   void stop();
 
-  // For the checks of an image in Java. Precondition: the replica has called save().
-  void suspect(std::string text) {
-    machine_->suspicions->report(Suspicion::kChangedView, std::move(text));
-  }
-
  private:
   // Each reign has a line of its own, so no failure of an earlier one breaks it.
   struct Term {

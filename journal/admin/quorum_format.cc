@@ -122,7 +122,7 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.start = begun->start;
   } else {
     configuration.min_copies = plan.min_copies;
-    configuration.level = kBaseLevel;
+    configuration.level = kChecksumLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});

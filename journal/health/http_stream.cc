@@ -62,6 +62,7 @@ struct HttpHeaderNames {
   kj::HttpHeaderTable::Builder builder;
   kj::HttpHeaderId client = builder.add("Varve-Client");
   kj::HttpHeaderId number = builder.add("Varve-Number");
+  kj::HttpHeaderId key = builder.add("Idempotency-Key");
   kj::HttpHeaderId journal = builder.add("Varve-Journal");
   kj::HttpHeaderId lineage = builder.add("Varve-Lineage");
   kj::HttpHeaderId origin = builder.add("Origin");
@@ -100,6 +101,7 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.host = field(kj::HttpHeaderId::HOST);
   head.client = field(names.client);
   head.number = field(names.number);
+  head.idempotency_key = field(names.key);
   head.journal = field(names.journal);
   head.lineage = field(names.lineage);
   head.has_origin = field(names.origin).has_value();

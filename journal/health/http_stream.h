@@ -68,6 +68,7 @@ struct HttpHead {
   std::optional<std::string> host;
   std::optional<std::string> client;
   std::optional<std::string> number;
+  std::optional<std::string> idempotency_key;
   std::optional<std::string> journal;
   std::optional<std::string> lineage;
   bool has_origin = false;

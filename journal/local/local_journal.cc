@@ -7,6 +7,7 @@
 #include "base/mounted_directory.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "editlog/format/log_level.h"
 #include "journal/cursor.h"
 #include "journal/directory_member.h"
 #include "journal/local/local_writer.h"
@@ -23,6 +24,7 @@ SlotState new_log(Random& random) {
   state.namespace_id = random.uuid();
   state.disk_id = random.uuid();
   Configuration configuration;
+  configuration.level = kChecksumLevel;
   configuration.members.push_back(Member{state.disk_id, "", MemberRole::kVoter});
   state.start.configuration = encode(configuration);
   state.start.position.digest =

@@ -68,7 +68,7 @@ void withhold(std::string& text) {
 void withhold(wire::ReplicaInfo& replica) {
   withhold(replica.problem);
   withhold(replica.health.write_problem);
-  for (std::string& suspicion : replica.program.suspicions) withhold(suspicion);
+  for (std::string& warning : replica.program.warnings) withhold(warning);
   for (BackgroundWork& work : replica.background) withhold(work.problem);
 }
 

@@ -100,6 +100,7 @@ Task<Error> MemberReplication::connect() {
   if (!lost_because_) lost_because_ = why_lost(*state);
   if (lost_because_) co_return refuse(state->disk, *lost_because_);
   unreachable_ = false;
+  level_it_reads_ = state->level;
   outage_.note_connection();
   session_ =
       kj::heap<MemberSession>(seams_, log_, member_, progress_, options_, kj::mv(opened->channel));

@@ -72,6 +72,8 @@ class MemberReplication {
   bool certain() const { return connected() && session_->certain(); }
   // The member has acknowledged everything, and knows what is committed.
   bool level() const { return connected() && session_->level(); }
+  // The highest feature version that its release reads, as of the last connection.
+  std::uint32_t level_it_reads() const { return level_it_reads_; }
   // The member showed less than it had acknowledged, as an old copy of its disk does; or two live
   // nodes answer in turn, each with that disk. It never counts again in this reign.
   bool lost() const { return lost_because_.has_value(); }
@@ -99,6 +101,7 @@ class MemberReplication {
   Uuid refused_disk_;  // the last one that has answered, and does not count
   std::string refusal_;
   std::chrono::nanoseconds retry_;  // between attempts to connect
+  std::uint32_t level_it_reads_ = 0;
   bool unreachable_ = false;
   bool is_removed_ = false;
   OutageLog outage_;

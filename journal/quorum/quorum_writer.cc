@@ -78,6 +78,19 @@ Task<Result<void>> QuorumWriter::begin() {
   co_return co_await changes_.change(raise);
 }
 
+kj::Promise<Result<void>> QuorumWriter::raise_level(std::uint32_t level) {
+  if (level <= level_of(configuration())) return ok();
+  for (const auto& member : members_.all())
+    if (!member->connected() || member->level_it_reads() < level)
+      return Result<void>(
+          fail(ErrorCode::kRefused,
+               fmt::format("the node {} {}", member->member().address,
+                           member->connected() ? "has an older release" : "does not answer")));
+  wire::ChangeRequest raise;
+  raise.change = wire::RaiseLevel{level};
+  return tasks_.see_through<Result<void>>(changes_.change(raise));
+}
+
 bool QuorumWriter::avoids(const std::string& address) const {
   return options_.aids != nullptr && options_.aids->avoids(address);
 }
@@ -134,7 +147,7 @@ kj::Promise<Result<FramePtr>> QuorumWriter::enqueue(FrameBuilder&& transactions,
   // Protocol R96: a frame cannot be taken back, so the rest of the segment is kept for the records
   // that cannot wait. The leader makes the image itself when it gets no mark.
   if (kind == FrameKind::kData || kind == FrameKind::kCheckpointMark ||
-      kind == FrameKind::kExpiry) {
+      kind == FrameKind::kExpiry || kind == FrameKind::kChecksums) {
     if (!refusal_) {
       refusal_ = want_of_room();
       if (refusal_) tasks_.add(kj::evalLast([this] { refusal_.reset(); }));
@@ -358,6 +371,12 @@ Task<Result<void>> QuorumWriter::do_close() {
   if (!pending_.empty()) {
     auto paf = kj::newPromiseAndFulfiller<void>();
     idle_ = kj::mv(paf.fulfiller);
+    // The nodes may have stopped first, and nobody waits for the last checksums.
+    const bool has_only_checksums = std::ranges::all_of(pending_, [](const auto& one) {
+      return one.frame->header().frame_kind() == FrameKind::kChecksums;
+    });
+    if (has_only_checksums)
+      paf.promise = paf.promise.exclusiveJoin(seams_.clock.after(std::chrono::milliseconds(500)));
     co_await kj::mv(paf.promise);
   }
   if (over_) co_return fail(*over_);

@@ -163,6 +163,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   LogPosition end() const override { return window_.end(); }
   LogPosition committed() const override { return committed_; }
   std::vector<FramePtr> remembered_behind(LogPosition position) const override;
+  kj::Promise<Result<void>> raise_level(std::uint32_t level) override;
   kj::Promise<Result<FramePtr>> append(FrameBuilder&& transactions, RunOn where) override;
   kj::Promise<Result<FramePtr>> append_control(FrameKind kind, std::string body) override;
   std::optional<std::chrono::nanoseconds> frame_gap() const override { return frame_pace_.gap(); }

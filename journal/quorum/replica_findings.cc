@@ -252,23 +252,6 @@ std::vector<WorkFinding> ReplicaFindings::background() const {
   return judge_work(there, gone);
 }
 
-std::vector<std::string> ReplicaFindings::who_cannot_read(std::uint32_t level) const {
-  std::vector<std::string> lines;
-  const auto check = [&](const std::string& name, std::uint32_t reads) {
-    if (reads >= level) return;
-    lines.push_back(reads == 0 ? fmt::format("{} does not answer", name)
-                               : fmt::format("{} reads logs up to feature version {}, not {}", name,
-                                             reads, level));
-  };
-  for (const Member& member : configuration.members) {
-    const NodeFinding* node = answer_of(member);
-    check(member.address, node == nullptr ? 0 : node->state->level);
-  }
-  for (const FoundReplica& replica : replicas) check(replica.info.name, replica.info.level);
-  for (const wire::ReplicaInfo& replica : gone) check(replica.name, replica.level);
-  return lines;
-}
-
 std::vector<std::string> ReplicaFindings::who_holds_up_the_upgrade() const {
   if (leader() == nullptr) return {};
   std::vector<wire::ReplicaInfo> there;

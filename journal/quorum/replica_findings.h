@@ -72,9 +72,7 @@ struct ReplicaFindings : QuorumFindings {
   std::optional<std::string> why_no_host_starts() const;
   Redundancy redundancy() const;
   std::vector<WorkFinding> background() const;
-  // The members and replicas that could not go on with a log of that level; one line each.
-  std::vector<std::string> who_cannot_read(std::uint32_t level) const;
-  // The same for the program of the leader; none when there is no leader.
+  // Who lacks the version of the leader's program; one line each. None when there is no leader.
   std::vector<std::string> who_holds_up_the_upgrade() const;
   // See check_none_is_newer().
   Result<void> check_leader_is_newest(bool without_gone) const;

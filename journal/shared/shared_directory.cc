@@ -11,6 +11,7 @@
 #include "base/task.h"
 #include "editlog/format/control.h"
 #include "editlog/format/directory_survey.h"
+#include "editlog/format/log_level.h"
 #include "editlog/format/sealed_text.h"
 #include "editlog/format/slots.h"
 #include "editlog/format/version_file.h"
@@ -115,6 +116,7 @@ SharedDirectory::SharedDirectory(Seams seams, kj::Own<Directory> home, kj::Own<S
                                  VersionFile version)
     : seams_(seams), home_(kj::mv(home)), epochs_(kj::mv(epochs)), version_(version) {
   Configuration configuration;
+  configuration.level = kChecksumLevel;
   configuration.members.push_back(Member{version_.disk_id, "", MemberRole::kVoter});
   configuration_ = encode(configuration);
 }

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "editlog/format/frame_chain.h"
+#include "editlog/format/log_level.h"
 #include "editlog/format/removal_mark.h"
 #include "journal/lease_setting.h"
 #include "store/store_address.h"
@@ -77,6 +78,7 @@ StoredVersion new_stored_version(Random& random) {
   version.namespace_id = random.uuid();
   version.store_id = random.uuid();
   Configuration configuration;
+  configuration.level = kChecksumLevel;
   configuration.members.push_back({version.store_id, "", MemberRole::kVoter});
   version.start.configuration = encode(configuration);
   version.start.position.digest =

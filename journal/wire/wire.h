@@ -137,8 +137,8 @@ struct ArbiterView {
 
   bool operator==(const ArbiterView&) const = default;
 };
-inline constexpr std::size_t kSuspicionsMax = 4;  // of one replica
-inline constexpr std::size_t kSuspicionBytesMax = 300;
+inline constexpr std::size_t kWarningsMax = 4;  // of one replica
+inline constexpr std::size_t kWarningBytesMax = 300;
 // The user's program in one replica.
 struct ProgramInfo {
   std::uint32_t oldest = 0;  // the versions that it runs
@@ -147,7 +147,7 @@ struct ProgramInfo {
   std::uint64_t schema = 0;           // MessageShape::digest() of its transactions; 0: it has none
   std::uint64_t schema_in_force = 0;  // the same of the log
   bool can_clear_residue = false;     // its records have unions, and it follows protocol R100
-  std::vector<std::string> suspicions{};  // see Status::suspicions
+  std::vector<std::string> warnings{};  // a slow apply(), or a transaction that was skipped
 
   // False in the heartbeat object of an Engine of 0.8.0, and in those that older releases left.
   bool is_told() const { return newest > 0; }

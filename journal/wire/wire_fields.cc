@@ -340,12 +340,11 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   program.setSchema(replica.program.schema);
   program.setSchemaInForce(replica.program.schema_in_force);
   program.setCanClearResidue(replica.program.can_clear_residue);
-  const std::vector<std::string>& suspicions = replica.program.suspicions;
-  if (suspicions.empty()) return;
-  auto texts =
-      program.initSuspicions(static_cast<unsigned>(std::min(suspicions.size(), kSuspicionsMax)));
+  const std::vector<std::string>& warnings = replica.program.warnings;
+  if (warnings.empty()) return;
+  auto texts = program.initWarnings(static_cast<unsigned>(std::min(warnings.size(), kWarningsMax)));
   for (unsigned i = 0; i < texts.size(); ++i)
-    texts.set(i, suspicions[i].substr(0, kSuspicionBytesMax).c_str());
+    texts.set(i, warnings[i].substr(0, kWarningBytesMax).c_str());
 }
 ReplicaInfo get(schema::Replica::Reader in) {
   ReplicaInfo replica;
@@ -382,10 +381,9 @@ ReplicaInfo get(schema::Replica::Reader in) {
     replica.program = {program.getOldest(),        program.getNewest(),
                        program.getVersion(),       program.getSchema(),
                        program.getSchemaInForce(), program.getCanClearResidue()};
-  const auto texts = in.getProgram().getSuspicions();
-  for (unsigned i = 0; replica.program.is_told() && i < texts.size() && i < kSuspicionsMax; ++i)
-    replica.program.suspicions.push_back(
-        std::string(texts[i].cStr()).substr(0, kSuspicionBytesMax));
+  const auto texts = in.getProgram().getWarnings();
+  for (unsigned i = 0; replica.program.is_told() && i < texts.size() && i < kWarningsMax; ++i)
+    replica.program.warnings.push_back(std::string(texts[i].cStr()).substr(0, kWarningBytesMax));
   return replica;
 }
 

@@ -16,9 +16,9 @@
 namespace varve {
 
 // An Engine is a replica that leads at once, and for one term.
-Result<std::unique_ptr<Engine>> Engine::open(Options options, StateMachine& machine) {
+Result<std::unique_ptr<Engine>> Engine::open(Options options, detail::SizedState machine) {
   return LoopReplica::start_with(std::move(options), {.elector = ReplicaOptions::Elector::kCaller},
-                                 machine, {.is_engine = true});
+                                 machine.machine, {.is_engine = true});
 }
 
 Status LoopReplica::status_here() const {

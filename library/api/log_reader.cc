@@ -225,6 +225,7 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
       if (one.id() && !repeats_.had_effect(*one.id())) continue;
       if (one.txid() < options_.from || ahead_->known_skips().contains(one.txid())) continue;
       LogEntry entry{one.txid(), Epoch{header.epoch}, header.wall_us, one.bytes(), one.id()};
+      entry.submitter = one.submitter();
       if (is_expiry) entry.expired = timers_in(std::exchange(entry.transaction, {}));
       if (!is_expiry || !entry.expired.empty()) entries.push_back(std::move(entry));
     }

@@ -147,6 +147,7 @@ class LoopReplica final : public Replica {
   Status::Backup backup_status() const;
   // False: the journal is not in memory.
   bool move_wall_clock(std::chrono::milliseconds by);
+  Task<Result<View>> view_in_reign_here(Epoch reign);
   Task<Result<Reign>> lead_here(Caller caller);
   kj::Promise<Result<ActiveReplica>> active_here() const;
   kj::Promise<Result<void>> transfer_here(const std::string& name, Caller caller);

@@ -89,12 +89,18 @@ NamedHealth LoopReplica::health() const {
 }
 
 Result<View> LoopReplica::view_in_reign(Epoch reign) {
-  return ask<View>("view", [this, reign]() -> kj::Promise<Result<View>> {
-    ReplicaCore& core = this->core();
-    std::optional<View> view;
-    if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
-    return view ? Result<View>(*std::move(view)) : fail(reign_has_ended(reign));
-  });
+  return ask<View>("view", [this, reign] { return view_in_reign_here(reign); });
+}
+
+Task<Result<View>> LoopReplica::view_in_reign_here(Epoch reign) {
+  ReplicaCore& core = this->core();
+  while (core.reign() == reign && !core.is_readable())
+    co_await core.when_applied().exclusiveJoin(
+        loop_->seams().clock.after(std::chrono::milliseconds(10)));
+  std::optional<View> view;
+  if (core.reign() == reign && !core.unfit()) view = core.view_with(core.applied());
+  if (!view) co_return fail(reign_has_ended(reign));
+  co_return *std::move(view);
 }
 
 Result<void> LoopReplica::resign_in_reign(Epoch reign, const std::string& why) {
@@ -221,8 +227,8 @@ Result<View> LoopReplica::view(AtLeast wanted) const {
 }
 
 Result<std::unique_ptr<Replica>> Replica::start(Options options, ReplicaOptions roles,
-                                                StateMachine& machine) {
-  return LoopReplica::start_with(std::move(options), std::move(roles), machine, {});
+                                                detail::SizedState machine) {
+  return LoopReplica::start_with(std::move(options), std::move(roles), machine.machine, {});
 }
 
 }  // namespace varve

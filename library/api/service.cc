@@ -401,26 +401,26 @@ class WholeService final : public Service {
 
 }  // namespace
 
-Result<void> Service::run_as_main(const std::string& file, StateMachine& machine) {
+Result<void> Service::run_as_main(const std::string& file, detail::SizedState state) {
   ASSIGN_OR_RETURN(auto signals, StopSignals::take());
   ASSIGN_OR_RETURN(ServiceOptions options, ServiceOptions::read(file));
-  return WholeService(std::move(options)).run(std::move(signals), machine, nullptr);
+  return WholeService(std::move(options)).run(std::move(signals), state.machine, nullptr);
 }
 
-Result<void> Service::run_as_main(ServiceOptions options, StateMachine& machine,
+Result<void> Service::run_as_main(ServiceOptions options, detail::SizedState state,
                                   const WorkBesideService& work) {
   ASSIGN_OR_RETURN(auto signals, StopSignals::take());
-  return WholeService(std::move(options)).run(std::move(signals), machine, work);
+  return WholeService(std::move(options)).run(std::move(signals), state.machine, work);
 }
 
-Result<std::unique_ptr<Service>> Service::start(const std::string& file, StateMachine& machine) {
+Result<std::unique_ptr<Service>> Service::start(const std::string& file, detail::SizedState state) {
   ASSIGN_OR_RETURN(ServiceOptions options, ServiceOptions::read(file));
-  return start(std::move(options), machine);
+  return start(std::move(options), state);
 }
 
-Result<std::unique_ptr<Service>> Service::start(ServiceOptions options, StateMachine& machine) {
+Result<std::unique_ptr<Service>> Service::start(ServiceOptions options, detail::SizedState state) {
   auto service = std::make_unique<WholeService>(std::move(options));
-  TRY(service->open(machine));
+  TRY(service->open(state.machine));
   return service;
 }
 

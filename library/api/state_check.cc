@@ -139,7 +139,8 @@ class MachineCheck {
 
   Result<void> run(const std::vector<std::string>& transactions) {
     first_ = started();
-    TRY(expect_no_slip());
+    if (auto* const maps = dynamic_cast<RecordMaps*>(first_.get()))
+      TRY(detail::MapSet::of(*maps).check_constructor());
     replaying_ = started();
     reused_ = started();
     TRY(check_program(*first_));
@@ -171,6 +172,7 @@ class MachineCheck {
     std::unique_ptr<StateMachine> machine = make_();
     ProgramState program(*machine);
     program.reset();
+    program.facts().begin_new_rules();
     program.take(ProgramVersion{program.versions().newest, 0});
     reset_state_of(*machine);
     return machine;
@@ -219,7 +221,6 @@ class MachineCheck {
     ASSIGN_OR_RETURN(const Facts frozen, facts_of(*first_, image_view, *view));
     txid_ = txid_.next();
     const Reply reply = apply_to(*first_, transaction);
-    TRY(expect_no_slip());
     ASSIGN_OR_RETURN(const Facts later, facts_of(*first_, image_view, *view));
     TRY(expect_same(frozen, later, "a frozen view changes with the state"));
 
@@ -228,12 +229,6 @@ class MachineCheck {
                "apply() depends on something that save() and load() do not keep"));
     return follow(*reused_, transaction, reply,
                   "apply() depends on something that reset() leaves behind");
-  }
-
-  Result<void> expect_no_slip() {
-    auto* const maps = dynamic_cast<RecordMaps*>(first_.get());
-    if (maps == nullptr || !detail::MapSet::of(*maps).has_slips()) return ok();
-    return fail(ErrorCode::kRefused, detail::MapSet::of(*maps).take_slips().front().text);
   }
 
   Result<void> load_first_into(StateMachine& machine, const std::string& problem) {

@@ -80,10 +80,13 @@ void Submitter::take() {
     for (UserCompletion& done : batch->completions) {
       TransactionCursor& cursor = read->cursor;
       CHECK(cursor.next());
-      const std::uint64_t bytes =
-          transaction_space(cursor.bytes().size() + (cursor.id() ? sizeof(SubmissionId) : 0));
+      const std::uint64_t bytes = transaction_space(
+          bytes_in_frame(cursor.bytes().size(), cursor.id().has_value(), cursor.submitter()));
       open_.push_back({{std::move(done), bytes, now}, cursor.bytes(), read, cursor.id()});
+      open_.back().submitter = cursor.submitter();
     }
+    for (const SubmitQueue::Numbered& one : batch->numbered)
+      open_[first + one.index].digest = one.digest;
     for (const std::size_t index : batch->exact) open_[first + index].is_exact = true;
     for (auto& [index, why] : batch->unfit) open_[first + index].unfit = std::move(why);
   }
@@ -143,6 +146,9 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
     batch.entries.push_back({open.id ? *open.id : SubmissionId{next_->client, number_++}, form,
                              static_cast<std::uint32_t>(size),
                              form == Form::kWhole ? open.transaction : Bytes(), open.is_exact});
+    if (leader.takes_names) batch.entries.back().submitter = open.submitter;
+    if (leader.takes_names && form == Form::kLeftOut)
+      batch.entries.back().digest = static_cast<std::uint32_t>(open.digest);
     if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.standing.applied);
     bytes += size;
   }
@@ -176,8 +182,8 @@ void Submitter::on_result(Result<Committed> result, bool is_marked) {
   // The leader also marks what this submitter has sent twice by itself (U19).
   const bool is_repeat = result && (first.unfit || result->txid <= first.sent_after ||
                                     (is_marked && first.sends == 1));
-  if (result) {
-    committed_ = std::max(committed_, result->txid);
+  if (result || result.error().cause() == ErrorCause::kSkipped) {
+    if (result) committed_ = std::max(committed_, result->txid);
     if (!first.id) ++next_->number;
   } else {
     // A refusal ends the round, and the next transaction gets the refused one's number (U5).

@@ -62,6 +62,8 @@ class Submitter {
     std::uint64_t sends = 0;
     bool is_exact = false;
     std::optional<Error> unfit{};  // its answer, unless it is a repeat (U5)
+    std::string_view submitter{};  // in `keep`
+    RequestDigest digest{};        // of one that has an `id`
     TxId sent_after{};             // was committed when it was first sent
   };
   struct Answered {

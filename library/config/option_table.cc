@@ -276,8 +276,6 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(engine.skip_transaction)}, {"txid"}, "A poison transaction to skip; 0: none."},
       {{FIELD(engine.accept_changed_replay)}, kTrueOrFalse,
        "Start although this build replays the log to another state."},
-      {{FIELD(engine.stop_on_suspicion)}, kTrueOrFalse,
-       "Stop at a sign of a mistake in the program. With false, Varve only reports it."},
       {{FIELD(engine.apply_notes)}, kTrueOrFalse,
        "Keep a mapped page beside the images, for that check and to name a poison transaction. If "
        "its disk fails, the process may get SIGBUS."},

@@ -14,6 +14,7 @@
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 #include "library/json/reply_json.h"
+#include "library/state/idempotency_keys.h"
 
 namespace varve {
 namespace {
@@ -43,7 +44,7 @@ Result<void> take_parameter(std::string_view name, std::string_view value, ApiRe
 }
 
 // Each certificate has its own clients, so no peer can use up the numbers of another one. A request
-// does not say how old its client is, so a forgotten client counts as a new one.
+// does not say how old its client is, so number 1 of a forgotten client counts as a new one.
 Result<SubmissionId> id_in(const ApiInput& input) {
   if (!input.client || input.client->empty() || input.client->size() > kApiClientBytesMax)
     return bad_field("Varve-Client", fmt::format("1 to {} characters", kApiClientBytesMax));
@@ -52,6 +53,18 @@ Result<SubmissionId> id_in(const ApiInput& input) {
   if (number == 0) return bad_field("Varve-Number", "the number of this client's write, from 1");
   const Digest client = digest_of(as_bytes(fmt::format("{}\n{}", input.peer, *input.client)));
   return SubmissionId{{Uuid{client.low | 1U, client.high}, TxId{kTxidMax}}, number};
+}
+
+// Each certificate has its own keys too. The header's draft has the key in quotes, and most clients
+// leave them out.
+Result<SubmissionId> id_of_key(const ApiInput& input) {
+  std::string_view key = input.key.value_or("");
+  if (key.size() >= 2 && key.starts_with('"') && key.ends_with('"'))
+    key = key.substr(1, key.size() - 2);
+  if (key.empty() || key.size() > kApiKeyBytesMax)
+    return bad_field("Idempotency-Key", fmt::format("1 to {} characters", kApiKeyBytesMax));
+  const Digest digest = digest_of(as_bytes(fmt::format("{}\n\n{}", input.peer, key)));
+  return SubmissionId{{Uuid{digest.low | 1U, digest.high}, kBirthOfKey}, 1};
 }
 
 unsigned status_for(ErrorCode code) {
@@ -90,6 +103,8 @@ Result<std::string> message_of(const ApiTypes& types, std::string_view body) {
 // Only the leader's refusal proves that no earlier attempt has used a number (U5). The function of
 // a call may have run, and may have submitted.
 ApiResponse failure_of(ApiRoute route, const Error& error, bool is_numbered) {
+  if (error.code() == kNoRoomForKey && route == ApiRoute::kSubmit)
+    return api_error(error.with_code(ErrorCode::kBusy), 429);
   if (error.code() == kApiNoRoom)
     return api_error(error.with_code(ErrorCode::kBusy), 429,
                      is_numbered || route == ApiRoute::kCall);
@@ -108,6 +123,7 @@ ApiResponse api_error(const Error& error, unsigned status, bool is_in_doubt) {
   json.field("text", error.text());
   json.flag("may_have_taken_effect", is_in_doubt || error.code() == ErrorCode::kOutcomeUnknown ||
                                          error.code() == ErrorCode::kExpired);
+  if (error.cause() == ErrorCause::kSkipped) json.flag("skipped", true);
   json.end_object();
   return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
 }
@@ -158,6 +174,8 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
   }
   if (input.route == ApiRoute::kSubmit && (input.client || input.number)) {
     ASSIGN_OR_RETURN(request.id, id_in(input));
+  } else if (input.route == ApiRoute::kSubmit && input.key) {
+    ASSIGN_OR_RETURN(request.id, id_of_key(input));
   }
   Result<std::string> message =
       message_of(types_.at(static_cast<std::size_t>(input.route)), input.body);

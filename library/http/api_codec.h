@@ -31,6 +31,7 @@ inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
 // 429.
 inline constexpr ErrorCode kApiNoRoom = ErrorCode::kLocked;
 inline constexpr std::size_t kApiClientBytesMax = 128;
+inline constexpr std::size_t kApiKeyBytesMax = 255;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
 inline constexpr std::uint32_t kApiWaitSecondsMax = 300;
 
@@ -48,6 +49,7 @@ struct ApiInput {
   std::optional<std::string_view> number;  // Varve-Number
   std::string_view peer;                   // the name in the certificate
   std::string_view body;
+  std::optional<std::string_view> key{};  // Idempotency-Key
 };
 
 struct ApiRequest {

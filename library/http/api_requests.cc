@@ -41,7 +41,7 @@ Result<ApiAnswer> answer_to_write(Result<Committed> result, bool is_repeat,
   if (room.admit(*large)) return api_answer_of(large, is_repeat);
   return fail(ErrorCode::kOutcomeUnknown,
               fmt::format("it is committed as txid {}, but too many bytes of answers wait for "
-                          "their clients: a repeat of its number gets the reply",
+                          "their clients: only a repeat with its number or key gets the reply",
                           result->txid.value));
 }
 

@@ -284,7 +284,7 @@ class ApiServer::OnThread final : public IoPort::Part {
   Task<tl::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, HttpStream& stream,
                                                            ApiRoute route, const HttpHead& head,
                                                            MemoryShare& share) {
-    const bool is_numbered = route == ApiRoute::kSubmit && head.number;
+    const bool is_numbered = route == ApiRoute::kSubmit && (head.number || head.idempotency_key);
     std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
     if (early && head.awaits_continue) co_return tl::unexpected(*std::move(early));
     const bool has_body = stream.has_body(head);
@@ -292,8 +292,8 @@ class ApiServer::OnThread final : public IoPort::Part {
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
     if (early) co_return tl::unexpected(*std::move(early));
     if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
-    const ApiInput input{route,       head.parameters,    head.client,
-                         head.number, peer.rights().name, *body};
+    const ApiInput input{route, head.parameters,     head.client, head.number, peer.rights().name,
+                         *body, head.idempotency_key};
     Result<ApiRequest> request;
     const auto on_worker = [&] { request = codec_in(codec_of_worker_).decode(input); };
     if (body->size() <= kApiInlineBytesMax)

@@ -114,6 +114,8 @@ class OpenApiWriter {
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiClientBytesMax)); });
       parameter("Varve-Number", "header", "Counts that client's writes. Each takes effect once.",
                 [&] { integer(1, kExactMax); });
+      parameter("Idempotency-Key", "header", "Instead of these two: a random name of this write.",
+                [&] { text(fmt::format("^.{{1,{}}}$", kApiKeyBytesMax)); });
     } else if (which == ApiRoute::kQuery) {
       parameter("at_least", "query", "A state with this txid is new enough.",
                 [&] { integer(0, kExactMax); });
@@ -173,6 +175,7 @@ class OpenApiWriter {
         plain("error", "string");
         plain("text", "string");
         plain("may_have_taken_effect", "boolean");
+        plain("skipped", "boolean");
       });
       json_.texts("required", {"error", "text", "may_have_taken_effect"});
     });

@@ -112,6 +112,8 @@ std::string replica_metrics(const Status& status, std::chrono::duration<double> 
   put("frames_total", status.frames, "Frames that this replica has written.");
   put("transactions_total", status.frame_transactions, "Transactions in those frames.");
   put("bytes_total", status.frame_bytes, "Bytes of those frames.");
+  put("skipped_transactions_total", status.skips.count,
+      "Transactions at which apply() has thrown, and which this replica has skipped as leader.");
   put("image_txid", status.checkpoint.last_txid.value, "Last transaction in the newest image.");
   put("checkpoints_total", status.checkpoint.succeeded, "Checkpoints that have succeeded.");
   put("failed_checkpoints_total", status.checkpoint.failed, "Checkpoints that have failed.");

@@ -31,8 +31,9 @@ Error PortPeer::shown(const Error& error) const {
   if (identity() == nullptr || roles_.log_readers.find(identity()->names()) != nullptr)
     return revealed(error);
   // The replica logs its own failures, but not the exception of a query or a call.
-  if (error.code() == ErrorCode::kRefused) logs_.withheld.note(clock_.now(), label_, error.text());
-  return {error.code(), withheld(error.text())};
+  if (error.code() == ErrorCode::kRefused && error.cause() != ErrorCause::kSkipped)
+    logs_.withheld.note(clock_.now(), label_, error.text());
+  return {error.code(), withheld(error.text()), error.cause()};
 }
 
 }  // namespace varve

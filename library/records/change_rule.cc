@@ -11,6 +11,7 @@ namespace varve {
 namespace {
 
 thread_local bool changes_are_forbidden = false;
+thread_local bool thread_has_old_rules = false;
 
 bool is_driven(detail::MachineHooks& hooks) {
   const std::uint64_t applying = std::atomic_ref(hooks.applying_thread);
@@ -28,6 +29,15 @@ void check_change(const StateMachine& machine, const std::string& part) {
       part);
   if (query != nullptr) query->note_mistake(mistake);
   throw std::logic_error(mistake);
+}
+
+bool has_old_rules(const StateMachine& machine) {
+  return thread_has_old_rules || std::atomic_ref(detail::MachineHooks::of(machine).has_old_rules)
+                                     .load(std::memory_order_relaxed);
+}
+
+void use_old_rules_on_this_thread(bool uses) {
+  thread_has_old_rules = uses;
 }
 
 void forbid_changes_on_this_thread() {

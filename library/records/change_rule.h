@@ -18,6 +18,12 @@ namespace varve {
 // Throws std::logic_error unless this thread may change `part` of the machine now.
 void check_change(const StateMachine& machine, const std::string& part);
 
+// Whether the log of this machine is below feature version 6, where some uses of a map keep the
+// results that 0.8.0 gave them (R151).
+bool has_old_rules(const StateMachine& machine);
+// Extends that to the maps that a machine has as members. They cannot name their machine.
+void use_old_rules_on_this_thread(bool uses);
+
 // For a thread that calls active() and the other functions of a role.
 void forbid_changes_on_this_thread();
 

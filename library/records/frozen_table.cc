@@ -109,9 +109,7 @@ void each_changed_key(const TreeLayout& layout, const Node* before, const Node* 
 }  // namespace
 
 FrozenTable::FrozenTable(LiveTree& records, const RecordSource& live, NewReader new_reader,
-                         const std::vector<std::unique_ptr<TableIndex>>& indexes,
-                         std::shared_ptr<std::atomic<const RecordTable*>> wrong_page)
-    : wrong_page_(std::move(wrong_page)) {
+                         const std::vector<std::unique_ptr<TableIndex>>& indexes) {
   strays_.of_all_keys = {{live.watched.map}, is_less_key};
   trees_.reserve(1 + indexes.size());
   Tree& map = add(records, live);

@@ -22,8 +22,7 @@ class FrozenTable final {
   using NewReader = FrozenReader* (*)(const RecordSource&);
 
   FrozenTable(LiveTree& records, const RecordSource& live, NewReader new_reader,
-              const std::vector<std::unique_ptr<TableIndex>>& indexes,
-              std::shared_ptr<std::atomic<const RecordTable*>> wrong_page);
+              const std::vector<std::unique_ptr<TableIndex>>& indexes);
 
   // `index` is that of a KeySource.
   const FrozenReader& reader(std::size_t index) const { return *trees_.at(index).reader; }
@@ -44,7 +43,6 @@ class FrozenTable final {
   Tree& add(LiveTree& tree, const RecordSource& live);
 
   mutable StrayReads strays_;
-  const std::shared_ptr<std::atomic<const RecordTable*>> wrong_page_;
   std::vector<Tree> trees_;  // the map, and then its indexes; the sources point into this vector
 };
 

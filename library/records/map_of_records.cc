@@ -1,8 +1,22 @@
 #include "varve/detail/map_of_records.h"
 
+#include "library/records/map_set.h"
 #include "library/records/record_table.h"
 
 namespace varve::detail {
+
+const StateMachine& machine_of(const RecordMaps& state) {
+  return state;
+}
+
+void note_bytes(const StateMachine& machine, ObjectBytes member) {
+  if (const auto* maps = dynamic_cast<const RecordMaps*>(&machine))
+    MapSet::of(*maps).members().push_back(member);
+}
+
+const StateMachine& MapOfRecords::machine() const {
+  return table_->state();
+}
 
 MapOfRecords::MapOfRecords(RecordMaps& state, const std::string& name, const MessageCheck& records,
                            const KeyFunction& key, bool is_value)
@@ -17,11 +31,11 @@ void MapOfRecords::put(capnp::AnyStruct::Reader record, const RecordChange* chan
 }
 
 bool MapOfRecords::change(const KeyParts& key, const RecordChange& change) {
-  return table_->change(key, change);
+  return !source().cannot_have(key) && table_->change(key, change);
 }
 
 bool MapOfRecords::erase(const KeyParts& key) {
-  return table_->erase(key);
+  return !source().cannot_have(key) && table_->erase(key);
 }
 
 void MapOfRecords::clear() {

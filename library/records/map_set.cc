@@ -1,34 +1,16 @@
 #include "library/records/map_set.h"
 
 #include <fmt/format.h>
+#include <kj/common.h>
 
+#include <atomic>
 #include <cstdint>
+#include <stdexcept>
 
 #include "base/check.h"
 #include "base/result.h"
-#include "library/records/change_rule.h"
 
 namespace varve::detail {
-namespace {
-
-std::string text_of_slip(MapSlip kind, const std::string& map) {
-  if (kind == MapSlip::kHasMoreAfterLoop)
-    return fmt::format(
-        "has_more() says no after a loop has changed \"{}\", although that loop has left records "
-        "out: call has_more() before the loop",
-        map);
-  if (kind == MapSlip::kNestedChange)
-    return fmt::format(
-        "a record of \"{}\" was changed within the function of its own change(), and that inner "
-        "change is lost: call the second change() after the first one has returned",
-        map);
-  return fmt::format(
-      "the start has dropped records that were put into \"{}\" before it: put them in reset(), and "
-      "not in the constructor",
-      map);
-}
-
-}  // namespace
 
 void MapSet::reset() {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> constructed;  // records, and their checksum
@@ -42,7 +24,7 @@ void MapSet::reset() {
     const auto [records, checksum] = constructed[i];
     const std::uint64_t left = maps_[i]->usage().records;
     if (left < records || (left == records && maps_[i]->checksum() != checksum))
-      note_slip(MapSlip::kDroppedRecord, *maps_[i]);
+      constructed_ = maps_[i];
   }
   with_new_checksums_.clear();
   for (const RecordTable* map : maps_)
@@ -79,23 +61,62 @@ MapUsage MapSet::usage() const {
   return all;
 }
 
-void MapSet::note_slip(MapSlip kind, const RecordTable& map) {
-  // A program may read the live state on any thread, under its own lock. The log has no part in
-  // that.
-  MachineHooks& hooks = MachineHooks::of(state_);
-  if (std::atomic_ref(hooks.engines) > 0 && !std::atomic_ref(hooks.is_loading) &&
-      std::atomic_ref(hooks.applying_thread) != number_of_this_thread())
-    return;
-  if (std::ranges::count(slips_, kind, &Slip::kind) == 0)
-    slips_.push_back({kind, text_of_slip(kind, map.name())});
+Result<void> MapSet::check_constructor() const {
+  if (constructed_ == nullptr) return ok();
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("records were put into {:?} before the start, which would drop them: put "
+                          "the first records of a new program in reset(). A stored log has never "
+                          "had them, so its program must remove those lines",
+                          constructed_->name()));
 }
 
-std::string MapSet::take_wrong_page() {
-  if (wrong_page_->load(std::memory_order_relaxed) == nullptr) return {};
-  return fmt::format(
-      "a page of \"{}\" was made by after(key).reversed().first(count), so it begins at the far "
-      "end for each key: to page backwards, write reversed().after(key)",
-      wrong_page_->exchange(nullptr)->name());
+Reply MapSet::transact(const std::function<Reply()>& change) {
+  if (phase_ != Phase::kOutside) return change();  // the outer transaction covers it
+  MachineHooks& hooks = MachineHooks::of(state_);
+  std::atomic_ref(hooks.has_touched_transient).store(false, std::memory_order_relaxed);
+  phase_ = Phase::kTransaction;
+  Reply reply;
+  try {
+    reply = change();
+  } catch (Rollback& rollback) {
+    undo();
+    return std::move(rollback.reply);
+  } catch (const std::bad_alloc&) {
+    phase_ = Phase::kOutside;  // a tree may be half changed, and only a load mends that
+    for (RecordTable* map : maps_) map->commit();
+    throw;
+  } catch (...) {
+    undo();
+    hooks.has_undone = true;
+    throw;
+  }
+  phase_ = Phase::kOutside;
+  for (RecordTable* map : maps_) map->commit();
+  reclaim();
+  return reply;
+}
+
+void MapSet::undo() {
+  KJ_DEFER(phase_ = Phase::kOutside);
+  undo_maps();
+  if (std::atomic_ref(MachineHooks::of(state_).has_touched_transient).load()) {
+    // The program rebuilds its other members by the two calls of a load, and the maps stay.
+    phase_ = Phase::kTransaction;
+    clear_maps();
+    state_.reset();
+    undo_maps();
+    phase_ = Phase::kTransaction;
+    const Result<void> rebuilt = state_.finish_load();
+    undo_maps();
+    if (!rebuilt)
+      throw std::runtime_error("finish_load() after an undo: " + rebuilt.error().text());
+  }
+  reclaim();
+}
+
+void MapSet::undo_maps() {
+  phase_ = Phase::kUndo;
+  for (RecordTable* map : maps_) map->undo();
 }
 
 }  // namespace varve::detail

@@ -1,16 +1,16 @@
 // The maps of one RecordState, and the steps that concern all of them: a reset, the end of a load,
-// and the signs of a misuse.
+// and a transaction.
 //
 // Owns:    no map. Each RecordTable adds itself when its member of the state is constructed.
-// Threads: the state machine's, except for wrong_page().
+// Threads: the state machine's.
 #pragma once
 
 #include <capnp/schema.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
-#include <memory>
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -56,30 +56,32 @@ class MapSet {
     return std::ranges::count(with_new_checksums_, map) > 0;
   }
 
-  struct Slip {
-    MapSlip kind;
-    std::string text;  // with the map's name, and the right spelling
-  };
-  void note_slip(MapSlip kind, const RecordTable& map);
-  bool has_slips() const { return !slips_.empty(); }
-  // The first slip of each kind since the last call.
-  std::vector<Slip> take_slips() { return std::exchange(slips_, {}); }
-  // Names the map whose range has paged wrongly. Any thread sets it, also through a view that
-  // outlives the state.
-  const std::shared_ptr<std::atomic<const RecordTable*>>& wrong_page() const { return wrong_page_; }
-  // Empty: no range has paged wrongly since the last call. A query may show this sign too.
-  std::string take_wrong_page();
+  // Runs a transaction (R150). After an exception the maps are as before, the state's hooks say
+  // `has_undone`, and the exception goes on. A Rollback gives its reply instead.
+  Reply transact(const std::function<Reply()>& change);
+  bool is_in_transaction() const { return phase_ == Phase::kTransaction; }
+  bool is_undoing() const { return phase_ == Phase::kUndo; }
+
+  // kInvalidArgument: the first reset() has dropped records of the constructor.
+  Result<void> check_constructor() const;
+  // Where the members lie that Varve knows.
+  std::vector<ObjectBytes>& members() { return members_; }
 
  private:
+  enum class Phase : std::uint8_t { kOutside, kTransaction, kUndo };
+
+  void undo();
+  void undo_maps();
+
   RecordMaps& state_;
   const capnp::StructSchema transaction_;
   std::vector<RecordTable*> maps_;
   bool is_loading_ = false;  // from begin_load() to finish_maps() or clear_maps()
   bool was_reset_ = false;   // false: the maps may still have the records of the constructor
   std::vector<std::string> with_new_checksums_;  // names of maps, as of the last reset()
-  std::vector<Slip> slips_;                      // at most one of each kind
-  const std::shared_ptr<std::atomic<const RecordTable*>> wrong_page_ =
-      std::make_shared<std::atomic<const RecordTable*>>();
+  const RecordTable* constructed_ = nullptr;     // a map whose records the first reset() dropped
+  std::vector<ObjectBytes> members_;
+  Phase phase_ = Phase::kOutside;
 };
 
 }  // namespace varve::detail

@@ -1,15 +1,26 @@
 #include "varve/detail/range_state.h"
 
 #include <algorithm>
+#include <mutex>
+#include <optional>
 #include <stdexcept>
 #include <utility>
 
+#include "library/records/key_copier.h"
 #include "library/records/key_reads.h"
 #include "library/records/key_search.h"
-#include "library/records/record_table.h"
+#include "library/records/loop_start.h"
 #include "library/records/source_search.h"
 
 namespace varve::detail {
+
+// What has_more() needs to know of the loops over a page. Several threads may read a live map.
+struct RangeState::PageUse {
+  std::mutex mutex;
+  bool was_asked_first = false;                // so the program does not rely on a loop's answer
+  std::optional<bool> had_more;                // when the last loop began
+  std::optional<std::uint64_t> changes_asked;  // of the map, at the first question after that loop
+};
 
 RangeState::RangeState() = default;
 RangeState::RangeState(const RecordSource& source) : source_(&source) {}
@@ -26,24 +37,40 @@ void RangeState::match(const KeyParts& parts, bool is_prefix) {
   prefix_.assign(all);
 }
 
-void RangeState::after(const KeyParts& key) {
-  BoundOfRange& bound = goes_backwards_ ? before_ : after_;
-  const int direction = goes_backwards_ ? -1 : 1;
+void RangeState::narrow(const KeyParts& key, bool from_above) {
+  if (source_->cannot_have(key)) match_nothing();
+  BoundOfRange& bound = from_above ? before_ : after_;
+  const int direction = from_above ? -1 : 1;
   if (!bound.is_set() || direction * std::clamp(compare_keys(key, bound.parts()), -1, 1) > 0)
     bound.assign(key);
-  turned_after_a_key_ = false;
   first(limit_);  // the rest is a page of its own
+}
+
+void RangeState::after(const KeyParts& key) {
+  narrow(key, goes_backwards_);
+  has_start_ = true;
+  turned_after_a_key_ = false;
+}
+
+void RangeState::until(const KeyParts& key) {
+  narrow(key, !goes_backwards_);
+}
+
+bool RangeState::includes(KeySpan key) const {
+  return !matches_nothing_ && compare_keys(key, prefix_.parts()) == 0 &&
+         (!after_.is_set() || compare_keys(key, after_.parts()) > 0) &&
+         (!before_.is_set() || compare_keys(key, before_.parts()) < 0);
 }
 
 void RangeState::reverse() {
   if (limit_ != SIZE_MAX) throw std::logic_error("reversed() must come before first()");
-  turned_after_a_key_ = !turned_after_a_key_ && (goes_backwards_ ? before_ : after_).is_set();
+  turned_after_a_key_ = !turned_after_a_key_ && has_start_;
   goes_backwards_ = !goes_backwards_;
 }
 
 void RangeState::first(std::size_t count) {
   limit_ = std::min(limit_, count);
-  if (source_->watched.is_live && limit_ != SIZE_MAX) use_ = std::make_shared<std::atomic<Use>>();
+  if (source_->watched.is_live && limit_ != SIZE_MAX) use_ = std::make_shared<PageUse>();
 }
 
 std::size_t RangeState::size() const {
@@ -56,26 +83,30 @@ bool RangeState::empty() const {
 
 bool RangeState::has_more() const {
   const bool has = find(limit_).count > limit_;
-  if (use_ == nullptr) return has;
-  if (*use_ == Use::kNone) *use_ = Use::kAskedFirst;
-  if (*use_ == Use::kLoopWithMore && !has)
-    source_->watched.map->suspect(MapSlip::kHasMoreAfterLoop);
-  return has;
+  if (use_ == nullptr || source_->has_old_rules()) return has;
+  const std::scoped_lock lock(use_->mutex);
+  if (!use_->had_more) {
+    use_->was_asked_first = true;
+    return has;
+  }
+  // The loop's answer holds until the next change, or `while (page.has_more())` would never end.
+  if (!use_->changes_asked) use_->changes_asked = *source_->changes;
+  return use_->changes_asked == *source_->changes ? *use_->had_more : has;
 }
 
 RangeState::Found RangeState::find(std::size_t limit) const {
   KeyRead* const read = begin_read(source_->watched);
   std::size_t rank = 0;
   std::size_t end = matches_nothing_ ? 0 : values_below(*source_->root);
-  const auto narrow = [&](std::size_t low, std::size_t high) {
+  const auto limit_ranks = [&](std::size_t low, std::size_t high) {
     rank = std::max(rank, low);
     end = std::min(end, high);
   };
   if (prefix_.is_set() && !matches_nothing_)
-    narrow(keys_before(*source_, prefix_.parts(), false),
-           keys_before(*source_, prefix_.parts(), true));
-  if (after_.is_set()) narrow(keys_before(*source_, after_.parts(), true), end);
-  if (before_.is_set()) narrow(rank, keys_before(*source_, before_.parts(), false));
+    limit_ranks(keys_before(*source_, prefix_.parts(), false),
+                keys_before(*source_, prefix_.parts(), true));
+  if (after_.is_set()) limit_ranks(keys_before(*source_, after_.parts(), true), end);
+  if (before_.is_set()) limit_ranks(rank, keys_before(*source_, before_.parts(), false));
   const std::size_t count = std::max(rank, end) - rank;
   if (read != nullptr) {
     const std::size_t taken = std::min(count, limit);
@@ -91,30 +122,26 @@ void RangeState::note_read(KeyRead& read, std::size_t lowest, std::size_t count)
   if (const TreeCursor next = TreeCursor::at_rank(*source_->root, lowest + count);
       next.leaf != nullptr)
     read.high = shared_key(key_in(*source_, next));
-  read.includes = [prefix = prefix_, after = after_, before = before_,
-                   matches_nothing = matches_nothing_](const void* changed) {
-    const KeySpan key = *static_cast<const KeySpan*>(changed);
-    return !matches_nothing && compare_keys(key, prefix.parts()) == 0 &&
-           (!after.is_set() || compare_keys(key, after.parts()) > 0) &&
-           (!before.is_set() || compare_keys(key, before.parts()) < 0);
+  read.includes = [range = *this](const void* changed) {
+    return range.includes(*static_cast<const KeySpan*>(changed));
   };
-}
-
-// Such a page begins at the far end for each key, so a caller that pages with it gets nowhere. It
-// may also be meant as "the newest ten since this key", so it keeps its result (R123).
-void RangeState::check_paging() const {
-  if (turned_after_a_key_ && limit_ != SIZE_MAX && source_->wrong_page != nullptr)
-    source_->wrong_page->store(source_->watched.map, std::memory_order_relaxed);
 }
 
 RangeCursor::RangeCursor() = default;
 
-RangeCursor::RangeCursor(const RangeState& range) : rest_(range) {
-  using Use = RangeState::Use;
+RangeCursor::RangeCursor(const RangeState& range)
+    : rest_(range), start_(start_of_loop(*range.source_)) {
+  // The compiler refuses this order of calls, unless a variable has hidden it.
+  if (range.turned_after_a_key_ && range.limit_ != SIZE_MAX && !range.source_->has_old_rules())
+    throw std::logic_error(
+        "a page of after(key).reversed() begins at the far end for each key: to page backwards, "
+        "write reversed().after(key); for the highest records above a key, reversed().until(key)");
   const RangeState::Found found = range.find(range.limit_);
-  if (range.use_ != nullptr && *range.use_ != Use::kAskedFirst)
-    *range.use_ = found.count > range.limit_ ? Use::kLoopWithMore : Use::kLoopOverAll;
-  range.check_paging();
+  if (range.use_ != nullptr) {
+    const std::scoped_lock lock(range.use_->mutex);
+    if (!range.use_->was_asked_first) range.use_->had_more = found.count > range.limit_;
+    range.use_->changes_asked.reset();
+  }
   start(found);
 }
 
@@ -129,10 +156,23 @@ void RangeCursor::step() {
   --rest_.limit_;
   --left_;
   const RecordSource& source = *rest_.source_;
-  if (source.changes != nullptr && *source.changes != changes_seen_)
+  if (start_ != nullptr && start_->has_changed) {
+    for (; left_ > 0; --left_) {
+      advance();
+      record_ = present_record();
+      if (record_ != nullptr) break;
+    }
+    if (at_end()) start_ = nullptr;
+    return;
+  }
+  if (source.changes != nullptr && *source.changes != changes_seen_ && !at_last_)
     return start(rest_.find(rest_.limit_));
-  if (at_end()) return;
-  if (!rest_.goes_backwards_ && source.records == nullptr) {
+  if (!at_end()) advance();
+  arrive();
+}
+
+void RangeCursor::advance() {
+  if (!rest_.goes_backwards_ && rest_.source_->records == nullptr) {
     at_.step_and_fetch();
   } else if (!rest_.goes_backwards_) {
     at_.step();
@@ -141,16 +181,39 @@ void RangeCursor::step() {
   } else {
     at_ = TreeCursor::at_rank(at_.root, at_.rank - 1);
   }
-  arrive();
+}
+
+// The record that the cursor's key names now. Null: it is erased, or has left the range.
+const capnp::word* RangeCursor::present_record() const {
+  const RecordSource& source = *rest_.source_;
+  const KeyParts key = key_in(source, at_);
+  if (source.records == nullptr) return record_with(source, key);
+  const KeySpan id{&key.parts[source.index_parts], key.count - source.index_parts};
+  const capnp::word* const record = record_with(*source.records, id);
+  bool is_in_range = false;
+  KeyTaker taker([&](const KeyParts& own) {
+    KeyParts entry(own);
+    entry.append(id);
+    is_in_range = rest_.includes(entry);
+  });
+  if (record != nullptr)
+    source.key_of(capnp::readMessageUnchecked<capnp::AnyStruct>(record), taker);
+  return is_in_range ? record : nullptr;
 }
 
 void RangeCursor::arrive() {
+  // At its last record a loop needs no old keys, so taking the first record costs no freeze.
+  if (left_ <= 1 && start_ != nullptr) {
+    start_ = nullptr;
+    at_last_ = true;
+  }
   if (at_end()) return;
   const RecordSource& source = *rest_.source_;
   record_ = record_in(source, at_);
   if (source.changes == nullptr) return;
   changes_seen_ = *source.changes;
-  (rest_.goes_backwards_ ? rest_.before_ : rest_.after_).assign(key_in(source, at_));
+  if (start_ == nullptr && !at_last_)
+    (rest_.goes_backwards_ ? rest_.before_ : rest_.after_).assign(key_in(source, at_));
 }
 
 const capnp::word* RangeCursor::record() const {

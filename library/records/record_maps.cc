@@ -2,16 +2,39 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
+#include <functional>
 #include <string>
 #include <utility>
 
+#include "base/bytes.h"
+#include "base/digest.h"
 #include "base/result.h"
+#include "fsimage/own_sections.h"
 #include "library/records/map_set.h"
 #include "library/records/query_scope.h"
 #include "varve/record_state.h"
 
 namespace varve {
 using detail::RecordTable;
+
+namespace {
+
+// A section's name has at most 64 bytes of [a-z0-9_], and Varve has sections of its own. Any other
+// name of a map is stored as its plain characters and its digest.
+std::string section_name_of(const RecordTable& map) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyz0123456789_";
+  constexpr std::size_t kNameBytesMax = 64;
+  std::string name = map.name();
+  if (!name.empty() && name.size() <= kNameBytesMax &&
+      name.find_first_not_of(kPlain) == name.npos && !is_own_section(name) &&
+      name != kAnswersSection)
+    return name;
+  std::erase_if(name, [&](char letter) { return kPlain.find(letter) == kPlain.npos; });
+  return fmt::format("map_{:.40}_{:016x}", name, keyed_digest_of(as_bytes(map.name()), 0));
+}
+
+}  // namespace
 
 RecordMaps::RecordMaps(capnp::StructSchema transaction)
     : map_set_(std::make_unique<detail::MapSet>(*this, transaction)) {}
@@ -48,7 +71,7 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
     std::vector<RecordProducer> parts = frozen.sections.at(i)->parts();
     // An empty section is optional, so a program that lacks this map loads the image.
     SectionInfo info{.id = static_cast<std::uint32_t>(i + 1),
-                     .name = maps[i]->name(),
+                     .name = section_name_of(*maps[i]),
                      .record_type = maps[i]->type().getProto().getId(),
                      .required = !parts.empty(),
                      .compress = true,
@@ -65,8 +88,11 @@ Result<void> RecordMaps::load(ImageSource& source) {
   const std::vector<RecordTable*>& maps = map_set_->maps();
   std::vector<const RecordTable*> taken;
   for (const ImageSource::Section& section : source.sections()) {
-    const auto map = std::ranges::find_if(
-        maps, [&](const RecordTable* known) { return known->name() == section.info.name; });
+    // 0.8.0 stored a map under the name of a section of Varve too. Only a map has a type.
+    const auto map = std::ranges::find_if(maps, [&](const RecordTable* known) {
+      return section_name_of(*known) == section.info.name ||
+             (known->name() == section.info.name && section.info.record_type != 0);
+    });
     if (map == maps.end()) continue;  // the source refuses it when it is required
     if (std::find(taken.begin(), taken.end(), *map) != taken.end())
       return fail(ErrorCode::kDamaged,
@@ -107,8 +133,16 @@ Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {
                           fmt::join(names, ", ")));
 }
 
-void RecordMaps::reclaim() {
-  map_set_->reclaim();
+Reply RecordMaps::transact(Apply apply_bytes, TxId txid, Bytes transaction) {
+  const auto change = [&] { return apply_bytes(*this, txid, transaction); };
+  return map_set_->transact(std::cref(change));
+}
+
+std::string submitter_of(const StateMachine& machine) {
+  detail::MachineHooks& hooks = detail::MachineHooks::of(machine);
+  if (QueryScope::of(machine) != nullptr) return {};
+  std::atomic_ref(hooks.reads_submitter).store(true, std::memory_order_relaxed);
+  return std::string(hooks.submitter);
 }
 
 }  // namespace varve

@@ -2,10 +2,13 @@
 
 #include <stdexcept>
 
+#include "library/records/change_rule.h"
 #include "library/records/key_copier.h"
 #include "library/records/key_reads.h"
 #include "library/records/key_search.h"
+#include "library/records/loop_start.h"
 #include "library/records/record_cells.h"
+#include "library/records/record_table.h"
 #include "library/records/source_search.h"
 
 namespace varve::detail {
@@ -26,6 +29,20 @@ const Cell<Bytes>* read_cell(const RecordSource& source, KeySpan key) {
 
 }  // namespace
 
+const capnp::word* record_with(const RecordSource& map, KeySpan key) {
+  const Cell<Bytes>* const cell = read_cell(map, key);
+  return cell == nullptr ? nullptr : lend_record(map, cell->value());
+}
+
+std::shared_ptr<const LoopStart> start_of_loop(const RecordSource& source) {
+  if (!source.watched.is_live || source.has_old_rules()) return nullptr;
+  return source.watched.map->loop_start(source.watched.index);
+}
+
+bool RecordSource::has_old_rules() const {
+  return watched.is_live && varve::has_old_rules(watched.map->state());
+}
+
 const capnp::word* record_in(const RecordSource& source, const TreeCursor& at) {
   if (source.records == nullptr) return lend_record(source, record_at(at.leaf, at.index));
   const KeyParts entry = key_in(source, at);
@@ -41,17 +58,18 @@ std::size_t RecordSource::size() const {
 }
 
 bool RecordSource::contains(const KeyParts& key) const {
-  return read_cell(*this, key) != nullptr;
+  return read_cell(*this, key) != nullptr && !cannot_have(key);
 }
 
 const capnp::word* RecordSource::find(const KeyParts& key) const {
-  const Cell<Bytes>* const cell = read_cell(*this, key);
-  return cell == nullptr ? nullptr : lend_record(*this, cell->value());
+  return cannot_have(key) ? nullptr : record_with(*this, key);
 }
 
 MapCursor::MapCursor(const RecordSource& source, const KeyParts* from) : source_(source) {
   KeyRead* const read = begin_read(source.watched);
   if (read != nullptr && from != nullptr) read->low = shared_key(*from);
+  if (from != nullptr && source.cannot_have(*from)) return;
+  start_ = start_of_loop(source);
   const Node* const root = *source.root;
   at_ = from == nullptr ? TreeCursor::at_rank(root, 0)
                         : TreeCursor::at(root, find_key(root, *source.layout, *from));
@@ -65,6 +83,14 @@ const capnp::word* MapCursor::checked_record() const {
 
 void MapCursor::step() {
   if (record_ == nullptr) return;
+  if (start_ != nullptr && start_->has_changed) {
+    do {
+      at_.step();
+      record_ = at_.leaf == nullptr ? nullptr : record_with(source_, key_in(source_, at_));
+    } while (at_.leaf != nullptr && record_ == nullptr);
+    if (record_ == nullptr) start_ = nullptr;
+    return;
+  }
   if (source_.changes == nullptr || *source_.changes == changes_seen_) {
     at_.step_and_fetch();
   } else {
@@ -79,6 +105,7 @@ void MapCursor::step() {
 void MapCursor::arrive() {
   record_ = at_.leaf == nullptr ? nullptr : lend_record(source_, record_at(at_.leaf, at_.index));
   if (source_.changes != nullptr) changes_seen_ = *source_.changes;
+  if (record_ == nullptr) start_ = nullptr;
 }
 
 bool MapCursor::operator==(const MapCursor& other) const {

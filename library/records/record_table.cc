@@ -1,12 +1,15 @@
 // The changes of a RecordTable. record_table_section.cc has what its state asks of it.
 #include "library/records/record_table.h"
 
+#include <fmt/format.h>
 #include <kj/common.h>
 
 #include <algorithm>
 #include <cstring>
 #include <optional>
+#include <ranges>
 #include <span>
+#include <stdexcept>
 #include <utility>
 
 #include "library/records/canonical_copy.h"
@@ -44,18 +47,23 @@ RecordTable::RecordTable(RecordMaps& state, std::string name, const MessageCheck
               .layout = &layout_,
               .changes = &changes_,
               .watched = {this, 0, true},
-              .key_of = key.key_of,
-              .wrong_page = set_.wrong_page().get()},
+              .key_of = key.key_of},
       loader_(layout_) {}
 
 const RecordSource& RecordTable::add_index(const KeyFunction& key) {
   auto index = std::make_unique<TableIndex>(key, source_, key_.sample, indexes_.size() + 1);
   index->rebuild();
+  loop_starts_.push_back(std::make_shared<LoopStart>());
   return indexes_.emplace_back(std::move(index))->source();
 }
 
-void RecordTable::suspect(MapSlip slip) const {
-  set_.note_slip(slip, *this);
+const RecordMaps& RecordTable::state() const {
+  return set_.state();
+}
+
+// By the old rules the outer change wins, and a move replaces (R151).
+void RecordTable::refuse_misuse(std::string_view what) const {
+  if (!has_old_rules(state())) throw std::logic_error(fmt::format("in {:?}, {}", name_, what));
 }
 
 void RecordTable::begin_change() const {
@@ -113,7 +121,12 @@ void RecordTable::put_draft(capnp::MessageBuilder& draft, const RecordChange* ch
   const TreePlace place = stays && !nested ? replaced->place : find(key.parts());
   if (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
                  (moves && was_put_since(*nested, find(replaced->key.parts())))))
-    suspect(MapSlip::kNestedChange);
+    refuse_misuse(
+        "a record was changed within the function of its own change(), which would lose the inner "
+        "change: call the second change() after the first has returned");
+  if (moves && place.is_found)
+    refuse_misuse(
+        "change() would move a record onto another record: to replace that record, erase it first");
   store(place, key.parts(), record, read);
   if (moves) erase(replaced->key.parts());  // last, because store() may throw
 }
@@ -141,12 +154,35 @@ bool RecordTable::may_keep(const Cell<Bytes>& old) const {
          kept_bytes_ + old.memory_bytes() <= (1U << 20U) + (record_bytes_ / 16);
 }
 
+// Comes before each change of the trees, and after the program's functions.
+void RecordTable::prepare_change(KeySpan key, const TreePlace& place) {
+  if (set_.is_in_transaction() && !cleared_)
+    undo_.note(key, place.is_found ? record_cell(place.leaf, place.index) : nullptr);
+  freeze_for_loops();
+}
+
+void RecordTable::freeze_for_loops() {
+  for (std::size_t index = 0; index < loop_starts_.size(); ++index) {
+    if (loop_starts_[index].use_count() == 1) continue;
+    LoopStart& start = *loop_starts_[index];
+    start.keys = (index == 0 ? tree_ : indexes_[index - 1]->tree()).freeze();
+    if (index > 0 && layout_.owns_memory) start.records = tree_.freeze();
+    start.has_changed = true;
+    loop_starts_[index] = std::make_shared<LoopStart>();
+  }
+}
+
+bool RecordTable::tells_follower() const {
+  return follower_ != nullptr && !set_.is_in_transaction() && !set_.is_undoing();
+}
+
 void RecordTable::store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read) {
   if (!indexes_.empty()) {
     std::optional<ReadRecord> old;
     if (place.is_found) old.emplace(record_at(place.leaf, place.index));
     for (const auto& index : indexes_) index->prepare(old ? &*old : nullptr, &read);
   }
+  prepare_change(key, place);
   ++changes_;
   if (place.is_found) return replace(place, key, record);
   const auto* const cell = Cell<Bytes>::make(record, tree_.begin_change());
@@ -200,7 +236,7 @@ void RecordTable::replace(const TreePlace& place, KeySpan key, Bytes record) {
 void RecordTable::announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, Bytes home,
                            bool follows) {
   for (const auto& index : indexes_) index->update(id, home, follows);
-  if (follower_ != nullptr) follower_->on_change(id, record);
+  if (tells_follower()) follower_->on_change(id, record);
   if (open_drafts_ > 0) put_meanwhile_.push_back(&cell);
   count_in(record);
 }
@@ -212,9 +248,10 @@ bool RecordTable::erase(KeySpan key) {
   if (!indexes_.empty()) {
     const ReadRecord old(record_at(place.leaf, place.index));
     for (const auto& index : indexes_) index->prepare(&old, nullptr);
-    for (const auto& index : indexes_) index->update(key, {}, false);
   }
-  if (follower_ != nullptr) follower_->on_change(key, {});
+  prepare_change(key, place);
+  for (const auto& index : indexes_) index->update(key, {}, false);
+  if (tells_follower()) follower_->on_change(key, {});
   remove(place);
   return true;
 }
@@ -235,17 +272,67 @@ void RecordTable::clear() {
   loader_ = RunLoader(layout_);
   loaded_checksum_ = loaded_bytes_ = 0;
   if (tree_.root() == nullptr) return;
+  freeze_for_loops();
+  const bool saves_trees = set_.is_in_transaction() && !cleared_;
+  if (saves_trees) {
+    cleared_ = {{tree_.tree()}, checksum_, record_bytes_, kept_bytes_};
+    for (const auto& index : indexes_) cleared_->trees.push_back(index->tree().tree());
+  }
   ++changes_;
   for (const auto& index : indexes_) index->tree().clear();
   // A transaction that clears again would keep each of its trees.
-  while (!old_trees_.empty() && tree_.root() != nullptr)
+  while (!saves_trees && !old_trees_.empty() && tree_.root() != nullptr)
     remove(find(key_in(layout_, TreeCursor::at_rank(tree_.root(), 0).leaf, 0)));
   if (tree_.root() != nullptr) {
     keep_tree();
     tree_.clear();
   }
   checksum_ = record_bytes_ = kept_bytes_ = 0;
-  if (follower_ != nullptr) follower_->on_new_content();
+  if (tells_follower()) follower_->on_new_content();
+}
+
+void RecordTable::commit() {
+  if (undo_.entries().empty() && !cleared_) return;
+  if (follower_ != nullptr && cleared_) {
+    follower_->on_new_content();
+    for (auto at = TreeCursor::at_rank(tree_.root(), 0); at.leaf != nullptr; at.step())
+      follower_->on_change(key_in(layout_, at.leaf, at.index), record_at(at.leaf, at.index));
+  } else if (follower_ != nullptr) {
+    for (const UndoLog::Entry& entry : undo_.entries()) {
+      const TreePlace place = find(entry.key.parts());
+      follower_->on_change(entry.key.parts(),
+                           place.is_found ? record_at(place.leaf, place.index) : Bytes());
+    }
+  }
+  undo_.clear();
+  cleared_.reset();
+}
+
+void RecordTable::undo() {
+  if (cleared_) {
+    freeze_for_loops();
+    ++changes_;
+    tree_.replace_tree(cleared_->trees[0]);
+    for (std::size_t i = 0; i < indexes_.size(); ++i)
+      indexes_[i]->tree().replace_tree(cleared_->trees[i + 1]);
+    checksum_ = cleared_->checksum;
+    record_bytes_ = cleared_->record_bytes;
+    kept_bytes_ = cleared_->kept_bytes;
+    cleared_bytes_ = 0;
+    cleared_.reset();
+  }
+  for (const UndoLog::Entry& entry : std::views::reverse(undo_.entries())) {
+    const Bytes record = undo_.record_of(entry);
+    if (record.empty()) {
+      erase(entry.key.parts());
+      continue;
+    }
+    const ReadRecord read(record);
+    KeyCopy key;  // the tree wants a key that points into its record
+    copy_key_of(read, key_.key_of, key);
+    store(find(key.parts()), key.parts(), record, read);
+  }
+  undo_.clear();
 }
 
 void RecordTable::count_in(Bytes record) {

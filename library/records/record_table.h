@@ -15,7 +15,9 @@
 #include <string_view>
 #include <vector>
 
+#include "library/records/loop_start.h"
 #include "library/records/table_index.h"
+#include "library/records/undo_log.h"
 #include "varve/detail/cell.h"
 #include "varve/detail/map_of_records.h"
 #include "varve/detail/map_tree.h"
@@ -29,12 +31,9 @@ namespace varve::detail {
 class FrozenTable;
 class MapSet;
 
-// A misuse of a map that Varve reports as a suspicion: see Options::stop_on_suspicion.
-enum class MapSlip : std::uint8_t { kHasMoreAfterLoop, kNestedChange, kDroppedRecord };
-
 class RecordTable final {
  public:
-  // Hears each change.
+  // Hears each change. Within a transaction it hears nothing before commit().
   class Follower {
    public:
     // An empty record: the key is erased.
@@ -57,8 +56,17 @@ class RecordTable final {
   const RecordSource& add_index(const KeyFunction& key);
   const FrozenReader& in(const StateView& view, std::size_t index) const;
 
+  // For a loop over the map, or over the index of that number, that begins now.
+  const std::shared_ptr<LoopStart>& loop_start(std::size_t index) const {
+    return loop_starts_[index];
+  }
+  const RecordMaps& state() const;
+
   // What the state asks of each of its maps.
   const std::string& name() const { return name_; }
+  // These two end a transaction of the MapSet.
+  void commit();
+  void undo();
   capnp::StructSchema type() const { return check_.type(); }
   std::unique_ptr<const FrozenTable> freeze();
   void load(ImageSource& source, const ImageSource::Section& section);
@@ -75,7 +83,6 @@ class RecordTable final {
   bool has_float_keys() const;
   MapUsage usage() const;
 
-  void suspect(MapSlip slip) const;
   void set_follower(Follower& follower) { follower_ = &follower; }
   // Checks a record of an image, and gives its key to the sink.
   static Result<void> key_of_stored(KeyOfRecord key_of, Bytes record, KeySink& sink);
@@ -85,6 +92,14 @@ class RecordTable final {
   struct Replaced {
     KeyCopy key;
     TreePlace place;
+  };
+
+  // What the first clear() of a transaction has replaced.
+  struct Cleared {
+    std::vector<std::shared_ptr<MapTree>> trees;  // the map's, and then those of its indexes
+    std::uint64_t checksum = 0;
+    std::uint64_t record_bytes = 0;
+    std::uint64_t kept_bytes = 0;
   };
 
   // Throws std::logic_error if an engine has the state, and neither the log nor a load drives this
@@ -97,6 +112,10 @@ class RecordTable final {
   // nothing.
   void put_changed(capnp::MessageBuilder& draft, const Replaced* replaced,
                    std::optional<std::size_t> nested);
+  void refuse_misuse(std::string_view what) const;
+  void prepare_change(KeySpan key, const TreePlace& place);
+  void freeze_for_loops();
+  bool tells_follower() const;
   bool was_put_since(std::size_t first, const TreePlace& place) const;
   void store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read);
   void replace(const TreePlace& place, KeySpan key, Bytes record);
@@ -121,6 +140,9 @@ class RecordTable final {
   std::uint64_t changes_ = 0;
   const RecordSource source_;
   std::vector<std::unique_ptr<TableIndex>> indexes_;
+  std::vector<std::shared_ptr<LoopStart>> loop_starts_{std::make_shared<LoopStart>()};
+  UndoLog undo_;  // ends where cleared_ begins
+  std::optional<Cleared> cleared_;
   Follower* follower_ = nullptr;
   std::uint64_t checksum_ = 0;
   std::uint64_t record_bytes_ = 0;

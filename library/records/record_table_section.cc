@@ -18,8 +18,7 @@ namespace varve::detail {
 
 std::unique_ptr<const FrozenTable> RecordTable::freeze() {
   cleared_bytes_ = 0;
-  return std::make_unique<FrozenTable>(tree_, source_, key_.new_reader, indexes_,
-                                       set_.wrong_page());
+  return std::make_unique<FrozenTable>(tree_, source_, key_.new_reader, indexes_);
 }
 
 const FrozenReader& RecordTable::in(const StateView& view, std::size_t index) const {

@@ -30,7 +30,6 @@ constexpr std::uint64_t kComparedFieldsMax = 1U << 20;
 constexpr unsigned kNestedGroupsMax = 64;
 // A generic struct may name itself with ever new arguments.
 constexpr std::size_t kComparedBrandsMax = 64;
-constexpr unsigned kExchangedNamesMax = 256;
 constexpr std::size_t kDefaultTextMax = 200;
 
 // A field exists only while this member of a union is set.
@@ -134,18 +133,6 @@ bool has_retired(const std::string& name, std::uint16_t was, std::uint16_t is,
   return !std::ranges::search(newer.at(was), last, {}, lower, lower).empty();
 }
 
-// Whether the name at `start` is one of several names that have only exchanged their ordinals.
-bool is_exchanged(std::uint16_t start, const std::map<std::string, std::uint16_t>& stored,
-                  const NamesByOrdinal& own) {
-  std::uint16_t at = start;
-  for (unsigned step = 0; step < kExchangedNamesMax; ++step) {
-    if (!own.contains(at) || !stored.contains(own.at(at))) return false;
-    at = stored.at(own.at(at));
-    if (at == start) return true;
-  }
-  return false;
-}
-
 // Whether `wrapped` is a list of structs whose default has the elements of `plain`'s default.
 bool wraps_default_of(const SchemaField& wrapped, const SchemaField& plain) {
   if (!wrapped.getType().isList() || !plain.getType().isList()) return false;
@@ -162,8 +149,6 @@ bool wraps_default_of(const SchemaField& wrapped, const SchemaField& plain) {
 
 class SchemaComparison {
  public:
-  explicit SchemaComparison(std::string* moved_name) : moved_name_(moved_name) {}
-
   std::optional<std::string> run(const std::vector<StructPair>& roots) {
     for (const auto& [stored, own] : roots) add(stored, own);
     for (; !found_ && !waiting_.empty(); waiting_.pop_front())
@@ -180,15 +165,9 @@ class SchemaComparison {
     waiting_.push_back(pair);
   }
 
-  void note(const std::string& what, const std::string& stored, const std::string& own,
-            bool is_proof = true) {
-    if (found_) return;
-    std::string text =
-        fmt::format("{} {} in the stored schema, and {} in this program", what, stored, own);
-    if (is_proof || moved_name_ == nullptr)
-      found_ = std::move(text);
-    else if (moved_name_->empty())
-      *moved_name_ = std::move(text);
+  void note(const std::string& what, const std::string& stored, const std::string& own) {
+    if (!found_)
+      found_ = fmt::format("{} {} in the stored schema, and {} in this program", what, stored, own);
   }
 
   void flatten(capnp::StructSchema type, const FieldSlot& around, unsigned depth,
@@ -258,7 +237,7 @@ class SchemaComparison {
       if (!has_retired(name, was->second, ordinal, stored, own) &&
           !has_retired(name, ordinal, was->second, own, stored))
         note(type + name + " has the ordinal", fmt::format("@{}", was->second),
-             fmt::format("@{}", ordinal), is_exchanged(ordinal, ordinals, own));
+             fmt::format("@{}", ordinal));
     }
   }
 
@@ -300,7 +279,6 @@ class SchemaComparison {
     return slots.at(0).field.getType();
   }
 
-  std::string* const moved_name_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<StructPair>> seen_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> enums_;
   std::deque<StructPair> waiting_;
@@ -336,8 +314,7 @@ std::map<std::uint64_t, capnp::StructSchema> load_structs(std::string_view compi
 }  // namespace
 
 std::optional<std::string> change_of_meaning(std::string_view stored, std::string_view own,
-                                             const std::vector<TypeInBoth>& types,
-                                             std::string* moved_name) {
+                                             const std::vector<TypeInBoth>& types) {
   capnp::SchemaLoader stored_loader;
   capnp::SchemaLoader own_loader;
   const auto stored_structs = load_structs(stored, stored_loader);
@@ -347,7 +324,7 @@ std::optional<std::string> change_of_meaning(std::string_view stored, std::strin
     if (stored_structs.contains(type.stored) && own_structs.contains(type.own))
       roots.emplace_back(stored_structs.at(type.stored), own_structs.at(type.own));
   try {
-    return SchemaComparison(moved_name).run(roots);
+    return SchemaComparison().run(roots);
   } catch (const kj::Exception&) {
     return std::nullopt;
   }

@@ -24,10 +24,8 @@ struct TypeInBoth {
 
 // `stored`, `own`: as SchemaInfo::compiled. The result names the field and both values:
 // "Queue.limit has the default 10 in the stored schema, and 20 in this program".
-// A name at another ordinal may be a mere renaming, unless names have exchanged their ordinals.
-// With `moved_name` its text goes there, and is no result.
+// A name at another ordinal counts too, because stored values would get another name.
 std::optional<std::string> change_of_meaning(std::string_view stored, std::string_view own,
-                                             const std::vector<TypeInBoth>& types,
-                                             std::string* moved_name = nullptr);
+                                             const std::vector<TypeInBoth>& types);
 
 }  // namespace varve

@@ -4,6 +4,7 @@
 #include <capnp/common.h>
 
 #include <cstddef>
+#include <memory>
 
 #include "library/records/key_search.h"
 #include "library/records/key_slots.h"
@@ -20,5 +21,9 @@ inline KeyParts key_in(const RecordSource& source, const TreeCursor& at) {
 // The record of a map at this place, or that of an index's entry. A live map lends it. The entry of
 // an index notes a read of its record.
 const capnp::word* record_in(const RecordSource& source, const TreeCursor& at);
+// Null: the map has no such key.
+const capnp::word* record_with(const RecordSource& map, KeySpan key);
+// Null: the source is a view, or has the old rules.
+std::shared_ptr<const LoopStart> start_of_loop(const RecordSource& source);
 
 }  // namespace varve::detail

@@ -136,9 +136,9 @@ TableIndex::TableIndex(const KeyFunction& key, const RecordSource& records, KeyS
               .layout = &layout_,
               .changes = records.changes,
               .watched = {records.watched.map, number, true},
+              .key_of = key.key_of,
               .records = &records,
-              .index_parts = key.sample.count,
-              .wrong_page = records.wrong_page} {}
+              .index_parts = key.sample.count} {}
 
 bool TableIndex::point_into_record(KeySpan id) {
   constexpr std::size_t kShortBytesMax = 16;

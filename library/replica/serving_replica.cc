@@ -38,13 +38,15 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); },
                 [this] { return core_.is_loading(); }},
                options_.queries),
-      ground_{.standing = [this] { return standing(); },
-              .remembered = [this](const SubmissionId& id) { return core_.clients().answer(id); },
-              .queue = choose_leader_queue(),
-              .queries = *this,
-              .machine = machine,
-              .named_replicas = options_.replicas,
-              .passes_calls = options_.forward},
+      ground_{
+          .standing = [this] { return standing(); },
+          .remembered = [this](const SubmissionId& id,
+                               RequestDigest digest) { return core_.clients().answer(id, digest); },
+          .queue = choose_leader_queue(),
+          .queries = *this,
+          .machine = machine,
+          .named_replicas = options_.replicas,
+          .passes_calls = options_.forward},
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
@@ -168,6 +170,7 @@ void ServingReplica::announce() {
 // Even while this replica leads, its own transactions go through the submitter, on an in-memory
 // connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
+  users_queue_.keeps_names = true;  // the leader decides whether its log can have them
   lines_ = kj::heap<ReplicaConnections>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
                                    [this](TxId txid) { return core_.shows(txid); });

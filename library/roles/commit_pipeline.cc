@@ -18,6 +18,7 @@ constexpr std::uint64_t kAheadBytesMax = 8U << 20;
 // A partial frame waits while this many frames are in flight. That happens only when the disks are
 // slow, or the nodes are away.
 constexpr std::uint64_t kFramesUnderWayMax = 64;
+constexpr std::chrono::seconds kChecksumInterval{1};
 
 // While the result is true, the batch's completions say that the leader may be deposed.
 std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
@@ -35,7 +36,28 @@ std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
 
 void CommitPipeline::begin(JournalWriter& writer) {
   writer_ = &writer;
+  state_.notes().begin_term(writer.epoch(), state_.applied());
   appends_.add(follow_own_records());
+  appends_.add(keep_logging_checksums());
+}
+
+// The first record also shows that this term has served. No repeat is answered before it (R154).
+Task<void> CommitPipeline::keep_logging_checksums() {
+  while (!has_ended_checksums_) {
+    log_checksums_if_due();
+    co_await seams_.clock.after(kChecksumInterval);
+  }
+}
+
+void CommitPipeline::log_checksums_if_due() {
+  if (stopped_ || logs_checksums_ || !state_.is_good() || !state_.checksums().is_due()) return;
+  // A full journal refuses the record, and the next interval brings another attempt.
+  auto dropped =
+      append_record(FrameKind::kChecksums, encode(state_.checksums().next_record(idle())));
+}
+
+void CommitPipeline::end_checksums() {
+  has_ended_checksums_ = true;
 }
 
 void CommitPipeline::stop(const Error& why) {
@@ -61,7 +83,7 @@ Task<void> CommitPipeline::follow_own_records() {
 // A quorum's writer frames records of its own, which have nothing to apply. When all frames of this
 // pipeline are applied, each later committed frame is such a record, so the state passes it (R76).
 void CommitPipeline::pass_own_records() {
-  if (!idle() || stopped_ || !state_.is_good()) return;
+  if (in_flight_ > 0 || !apply_.idle() || stopped_ || !state_.is_good()) return;
   const LogPosition committed = writer_->committed();
   if (committed.txid > state_.position().txid) state_.end_frame(committed);
 }
@@ -75,8 +97,9 @@ void CommitPipeline::take_frames(bool partial) {
   // (R119).
   const std::size_t soon = state_.cost().soon_applied();
   queue_.soon_applied.store(soon, std::memory_order_relaxed);
+  const bool pauses = marks_waiting_ > 0 || apply_.needs_pause();  // R155
   while ((in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) &&
-         (unapplied_ < soon || stopped_)) {
+         ((unapplied_ < soon && !pauses) || stopped_)) {
     auto batch =
         partial && partial_frame_may_go() ? queue_.take() : queue_.take_full(config_.ahead_bytes);
     if (!batch) break;
@@ -89,7 +112,7 @@ void CommitPipeline::take_frames(bool partial) {
 // On a long link, a partial frame goes without waiting for the frames in flight. Otherwise the
 // nodes would be idle for a round trip (R77).
 bool CommitPipeline::partial_frame_may_go() {
-  if (in_flight_ == 0) return true;
+  if (in_flight_ == side_records_) return true;
   const std::optional<std::chrono::nanoseconds> gap = writer_->frame_gap();
   if (!gap || in_flight_ >= kFramesUnderWayMax) return false;
   const std::chrono::nanoseconds rest = framed_at_ + *gap - seams_.clock.now();
@@ -146,21 +169,59 @@ kj::Promise<Result<FramePtr>> CommitPipeline::in_order(kj::Promise<Result<FrameP
 }
 
 kj::Promise<Result<TxId>> CommitPipeline::append_record(FrameKind kind, std::string body) {
+  if (kind != FrameKind::kCheckpointMark) return frame_record(kind, std::move(body));
+  return appends_.see_through<Result<TxId>>(append_mark(std::move(body)));
+}
+
+// A transaction in flight may fail, and its skip would follow the mark. No start could use the
+// image of that mark (R155).
+Task<Result<TxId>> CommitPipeline::append_mark(std::string body) {
+  ++marks_waiting_;
+  while (!idle()) co_await became_idle_.wait();
+  --marks_waiting_;
+  kj::Promise<Result<TxId>> appended = frame_record(FrameKind::kCheckpointMark, std::move(body));
+  pump();
+  co_return co_await kj::mv(appended);
+}
+
+kj::Promise<Result<TxId>> CommitPipeline::append_skip(const Skip& skip) {
+  return appends_.see_through<Result<TxId>>(insist_on_skip(encode(skip)));
+}
+
+// A full disk refuses all frames of one write. The record alone may use the reserve.
+Task<Result<TxId>> CommitPipeline::insist_on_skip(std::string body) {
+  constexpr int kAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    Result<TxId> appended = co_await frame_record(FrameKind::kSkip, body);
+    if (appended || appended.error().code() != ErrorCode::kNoSpace || attempt == kAttempts)
+      co_return appended;
+  }
+}
+
+kj::Promise<Result<TxId>> CommitPipeline::frame_record(FrameKind kind, std::string body) {
   CHECK(writer_ != nullptr);
   auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
+  const bool has_checksums = kind == FrameKind::kChecksums;
+  const std::uint64_t on_the_side = has_checksums || kind == FrameKind::kSkip ? 1 : 0;
+  logs_checksums_ = logs_checksums_ || has_checksums;
+  side_records_ += on_the_side;
   ++in_flight_;
+  const auto on_end = [=, this](Result<FramePtr>&& frame,
+                                kj::PromiseFulfiller<Result<TxId>>& done) {
+    side_records_ -= on_the_side;
+    done.fulfill(frame.map([](const FramePtr& record) { return record->header().last(); }));
+    if (!frame && has_checksums) logs_checksums_ = false;
+    // Nothing was framed, or the writer's close has given the last checksums up.
+    const bool is_harmless = !frame && (frame.error().code() == ErrorCode::kNoSpace ||
+                                        (has_checksums && has_ended_checksums_));
+    if (!is_harmless) return on_appended(std::move(frame), {}, 0);
+    --in_flight_;
+    pass_own_records();
+    pump();  // transactions may have waited for the record
+  };
   appends_.add(in_order(writer_->append_control(kind, std::move(body)))
-                   .then([this, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
-                     if (frame)
-                       done->fulfill((*frame)->header().last());
-                     else
-                       done->fulfill(fail(frame.error()));
-                     const bool nothing_framed =
-                         !frame && frame.error().code() == ErrorCode::kNoSpace;
-                     if (!nothing_framed) return on_appended(std::move(frame), {}, 0);
-                     --in_flight_;
-                     pass_own_records();
-                     pump();  // transactions may have waited for the record
+                   .then([on_end, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
+                     on_end(std::move(frame), *done);
                    }));
   return kj::mv(paf.promise);
 }
@@ -212,7 +273,9 @@ AppendFacts CommitPipeline::append_facts() const {
 }
 
 void CommitPipeline::tell_refused() {
-  if (idle()) queue_.tell_refused();
+  if (!idle()) return;
+  if (marks_waiting_ > 0) became_idle_.raise();
+  queue_.tell_refused();
 }
 
 // Completions may have submitted more. On a long link only full frames go now, so that the rest
@@ -223,6 +286,7 @@ void CommitPipeline::on_slice() {
 
 void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
   if (frame.frame_kind() == FrameKind::kData) unapplied_ -= frame.transactions;
+  if (frame.frame_kind() == FrameKind::kChecksums) logs_checksums_ = false;
   queue_.release(bytes);
   listener_.on_applied(frame);
   pump();

@@ -8,7 +8,7 @@
 // Owns:      the frames from the queue to their completions.
 // Threads:   the event loop's.
 // Errors:    a full disk breaks the line of submissions: see SubmitQueue::break_line(). Each other
-//            failure of an append, and an apply() that throws, goes to the listener.
+//            failure of an append, and an apply() that cannot be skipped, goes to the listener.
 // Invariant: applied <= committed <= framed. Completions fire in the order of submission, also
 //            those of refused transactions.
 #pragma once
@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "base/signal.h"
 #include "base/tasks.h"
 #include "library/roles/health_watch.h"
 #include "library/roles/leader_config.h"
@@ -40,6 +41,9 @@ class CommitPipeline final : private ApplyQueue::Listener {
     virtual void on_broken() = 0;
     // As Journal::newest_end().
     virtual kj::Promise<Result<LogPosition>> newest_end() = 0;
+    // As ApplyQueue::Listener's.
+    virtual bool has_viewers() const = 0;
+    virtual void publish_view() = 0;
 
    protected:
     ~Listener() = default;
@@ -62,11 +66,17 @@ class CommitPipeline final : private ApplyQueue::Listener {
   void pump() { take_frames(true); }
   // Appends a control record, in order with the transactions. Resolves when it is committed.
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
+  // Appends the state's checksums, unless the log has them or a record is under way (R156).
+  void log_checksums_if_due();
+  // The term ends. No answer waits for such a record from now on, because the nodes may be gone.
+  void end_checksums();
   // Refuses each transaction that is not framed yet, and each later one.
   void stop(const Error& why);
 
   // True: each transaction that was taken from the queue has its answer, or is given back.
-  bool idle() const { return in_flight_ == 0 && apply_.idle(); }
+  bool idle() const {
+    return in_flight_ == (has_ended_checksums_ ? side_records_ : 0) && apply_.idle();
+  }
   ApplyQueue& applier() { return apply_; }
   // Fills in the counts of frames.
   void report(Status& status) const;
@@ -81,6 +91,10 @@ class CommitPipeline final : private ApplyQueue::Listener {
                    std::uint64_t bytes);
   void give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
                  const Error& error);
+  kj::Promise<Result<TxId>> frame_record(FrameKind kind, std::string body);
+  Task<Result<TxId>> append_mark(std::string body);
+  Task<Result<TxId>> insist_on_skip(std::string body);
+  Task<void> keep_logging_checksums();
   Task<void> follow_own_records();
   void pass_own_records();
   void tell_refused();
@@ -90,6 +104,10 @@ class CommitPipeline final : private ApplyQueue::Listener {
   void on_applied(const FrameHeader& frame, std::uint64_t bytes) override;
   void on_left(std::uint64_t bytes) override { queue_.release(bytes); }
   void on_idle() override;
+  bool leads() const override { return true; }
+  kj::Promise<Result<TxId>> append_skip(const Skip& skip) override;
+  bool has_viewers() const override { return listener_.has_viewers(); }
+  void publish_view() override { listener_.publish_view(); }
 
   Seams seams_;
   const LeaderConfig& config_;
@@ -99,11 +117,16 @@ class CommitPipeline final : private ApplyQueue::Listener {
   Listener& listener_;
   JournalWriter* writer_ = nullptr;  // set by begin()
   ApplyQueue apply_;
-  RepeatFilter repeats_{state_.clients(), queue_};
+  RepeatFilter repeats_{state_.clients(), queue_, seams_.clock};
   std::uint64_t appends_begun_ = 0;
   std::uint64_t appends_ended_ = 0;
   std::optional<AppendFacts::Refusal> refusal_;
-  std::uint64_t in_flight_ = 0;  // frames that the writer has
+  std::uint64_t in_flight_ = 0;     // frames that the writer has
+  std::uint64_t side_records_ = 0;  // those of them that hold no transaction back: skips, checksums
+  bool logs_checksums_ = false;     // such a record is framed, and not yet applied
+  bool has_ended_checksums_ = false;
+  unsigned marks_waiting_ = 0;  // for idle()
+  Signal became_idle_;
   std::uint64_t in_flight_bytes_ = 0;
   std::uint64_t unapplied_ = 0;            // transactions in those frames, and in the ApplyQueue
   std::chrono::nanoseconds framed_at_{0};  // of the newest one of these

@@ -341,8 +341,8 @@ nanoseconds Election::turn() const {
   }
   // The handshakes of those clients can slow the first candidate down by more than a turn.
   if (later.contains(id_) && !all.empty()) wait = std::max(wait, links_->lease() / 10);
-  // It waits longer than any other reason makes a rival wait (R101).
-  if (core_.may_be_outdated() && !all.empty()) wait += kBeforeTheLast + links_->lease() / 2;
+  // It waits longer than any other reason makes a rival wait (R153).
+  if (core_.should_lead_last() && !all.empty()) wait += kBeforeTheLast + links_->lease() / 2;
   return wait;
 }
 

@@ -70,7 +70,7 @@ Task<void> LatestReads::ask_on() {
 // come as far in that epoch, or into a later one, shows all that was acknowledged.
 void LatestReads::settle() {
   if (answered_.empty()) return;
-  const bool is_usable = state_.is_good() && !state_.unlogged();
+  const bool is_usable = state_.is_readable() && !state_.unlogged();
   const LogPosition at = state_.position();
   std::erase_if(answered_, [&](Answered& answered) {
     forget_who_has_left(answered.readers);

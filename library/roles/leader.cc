@@ -5,11 +5,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/patience.h"
 #include "base/result.h"
+#include "editlog/format/log_level.h"
 #include "journal/lost_journal.h"
 #include "journal/wire/reported_commits.h"
+#include "library/roles/term_watch.h"
 #include "library/state/state_recovery.h"
 #include "library/state/unlogged_state.h"
 #include "library/timers/term_timers.h"
@@ -92,9 +95,8 @@ Task<Result<void>> Leader::recover() {
   state_.open(seams_, config_.notes, *journal_, config_.skip);
   StateRecovery recovery(seams_, *images_, *journal_, state_, config_.skip);
   // A cold start reads the committed log first, so it finds corruption before it writes anything.
-  const bool hot = state_.is_good();
+  const bool hot = state_.is_readable();
   if (!hot || start_.catches_up_first) CO_TRY(co_await recovery.begin());
-  CO_TRY(state_.check_map_names(*journal_));
   WriterClaim claim{config_.writer_name, config_.host, upgrade_.schema_to_claim(), start_.force};
   const auto candidacy = owner_.on_claim(claim);
   const ReportedCommits reported(owner_.others());
@@ -112,6 +114,7 @@ Task<Result<void>> Leader::recover() {
   if (!start_.force && start_.stall_time.count() > 0)
     finishing = finishing.exclusiveJoin(until_stalled());
   CO_TRY(co_await kj::mv(finishing));
+  state_.end_start();
   const RecoveredState state = recovery.state();
   // A reader may have brought frames of a successor. They are committed, so the state keeps them.
   if (state_.position().epoch > writer_->epoch())
@@ -131,8 +134,35 @@ Task<Result<void>> Leader::recover() {
   if (start_.rescue) start_.rescue->note(*journal_);
   if (start_.until_lost)
     audits_.add(start_.until_lost(true).then([this](Error&& lost) { end(lost); }));
-  CO_TRY(co_await upgrade_.begin());
+  // A restore from an old image gives an old state in a new journal.
+  const Configuration members =
+      decode_configuration(as_bytes(journal_->configuration())).value_or(Configuration());
+  CO_TRY(co_await upgrade_.begin(level_of(members)));
   begin_timers();
+  // An Engine has no work that ends with its term, and could never lead again.
+  if (!config_.is_engine && hold() != nullptr) audits_.add(watch_leader_lease());
+  co_return ok();
+}
+
+Task<void> Leader::watch_leader_lease() {
+  const auto timeout = [this] {
+    Status now;
+    journal_->report(now);
+    // The survivor of a pair waits for one election timeout before it asks the arbiter.
+    return owner_.election_timeout() * (now.copies.voters == 2 ? 2 : 1);
+  };
+  const auto lapse = co_await until_lease_is_lost(seams_.clock, hold(), timeout);
+  if (closing_) co_return;
+  end(Error(ErrorCode::kIo, fmt::format("this replica has had no leader lease for {} ms",
+                                        lapse / std::chrono::milliseconds(1))));
+}
+
+Task<Result<void>> Leader::begin_new_rules() {
+  while (state_.program().facts().has_old_rules()) {
+    const Checksums first = state_.checksums().next_record(false);
+    CO_TRY(co_await apply_record(FrameKind::kChecksums, encode(first)));
+    if (!state_.is_good()) co_return fail(ErrorCode::kClosed, "the term is over");
+  }
   co_return ok();
 }
 
@@ -195,7 +225,7 @@ Task<Result<TxId>> Leader::apply_record(FrameKind kind, std::string body) {
   if (failure_) co_return fail(*failure_);
   if (closing_) co_return fail(ErrorCode::kClosed, "the engine is closing");
   CO_ASSIGN_OR_RETURN(const TxId txid, co_await commits_.append_record(kind, std::move(body)));
-  while (state_.is_good() && state_.position().txid < txid)
+  while (state_.is_good() && (state_.position().txid < txid || !state_.is_readable()))
     co_await seams_.clock.after(std::chrono::milliseconds(1));
   if (const auto& broken = commits_.applier().broken()) co_return fail(*broken);
   co_return txid;
@@ -282,6 +312,7 @@ Task<Result<void>> Leader::leave() {
 
 Task<void> Leader::tell_all() {
   closing_ = true;
+  commits_.end_checksums();
   if (timers_ != nullptr) timers_->stop();
   checkpoints_.refuse_more();
   // The closed queue refuses this submission, and answers it after all earlier ones.
@@ -291,6 +322,7 @@ Task<void> Leader::tell_all() {
   queue_.submit(Bytes(), last, SubmitQueue::Full::kPass);
   pump();
   co_await kj::mv(told.promise);
+  commits_.log_checksums_if_due();  // the writer's close waits for the record
 }
 
 Task<Result<void>> Leader::seal() {
@@ -329,7 +361,7 @@ Status Leader::status() const {
   status.log_bytes = journal.bytes;
   status.queue_bytes = queue_.held_bytes();
   status.program = status_of(state_.program());
-  status.suspicions = state_.suspicions();
+  status.skips = state_.own_skips();
   status.memory = state_.memory();
   commits_.report(status);
   checkpoints_.report(status);

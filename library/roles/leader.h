@@ -6,8 +6,8 @@
 // Owns:    the journal, its writer and the images. The state outlives the term.
 // Threads: the event loop's.
 // Errors:  an append that fails for any reason but a full disk ends the term: the role is kFailed,
-//          and each later submission is refused. Recover by opening again. An apply() that throws
-//          ends the term too; then nothing more is applied, and no image is written.
+//          and each later submission is refused. Recover by opening again. An apply() that cannot
+//          be undone ends the term too; then nothing more is applied, and no image is written.
 #pragma once
 
 #include <kj/async.h>
@@ -91,12 +91,14 @@ class Leader final : private CommitPipeline::Listener, private ProgramUpgrade::L
   Task<Result<void>> until_stalled();
   Task<void> rescue_state();
   void begin_timers();
+  Task<void> watch_leader_lease();
   Task<void> tell_all();
   Task<Result<void>> seal();
 
   // ProgramUpgrade::Log
   JournalWriter& writer() override { return *writer_; }
   Task<Result<TxId>> apply_record(FrameKind kind, std::string body) override;
+  Task<Result<void>> begin_new_rules() override;
   kj::Promise<Result<TxId>> checkpoint_now() override { return checkpoints_.run_next(); }
   Task<Result<TxId>> see_to_image_of_version() override {
     return checkpoints_.see_to_image_of_version();
@@ -105,6 +107,8 @@ class Leader final : private CommitPipeline::Listener, private ProgramUpgrade::L
   // CommitPipeline::Listener
   void on_applied(const FrameHeader& frame) override { checkpoints_.on_applied(frame); }
   void on_broken() override;
+  bool has_viewers() const override { return owner_.has_viewers(); }
+  void publish_view() override { owner_.publish_view(); }
 
   Seams seams_;
   const LeaderConfig config_;

@@ -25,7 +25,7 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   const TxId last = std::max(last_mark, images_.newest().txid);
   count_from(hot ? last : recovered.image);
   if (hot && last > images_.newest().txid) tasks_.add(confirm_mark(last));
-  if (std::max(state_.known_skip(), state_.upgraded_at()) <= last) return;
+  if (state_.wants_image_after() <= last) return;
   // With a new image, no later start meets the skipped transaction or the old version. The promise
   // is dropped, because it would let the checkpoint outlive its checkpointer.
   auto joined = checkpointer_->run();

@@ -70,6 +70,10 @@ class LeaderOwner {
   // Completes the claim before the leader campaigns. See ReplicaLinks::stand().
   virtual std::shared_ptr<const void> on_claim(WriterClaim& claim) = 0;
 
+  // As ApplyQueue::Listener's.
+  virtual bool has_viewers() const { return false; }
+  virtual void publish_view() {}
+
   // The leader of an Engine calls neither of these two, because an Engine compares no states.
   // Resolves when an image of the state may be made.
   virtual kj::Promise<Result<void>> confirm_state() = 0;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -23,9 +24,8 @@ constexpr std::chrono::seconds kFirstNewsPatience{5};
 }  // namespace
 
 wire::ProgramInfo info_of(const ProgramState& program) {
-  return {program.versions().oldest,  program.versions().newest,   program.version(),
-          program.own().digest(),     program.in_force().digest(), program.residue().matters(),
-          program.suspicions()->all()};
+  return {program.versions().oldest, program.versions().newest,   program.version(),
+          program.own().digest(),    program.in_force().digest(), program.residue().matters()};
 }
 
 Status::Program status_of(const ProgramState& program) {
@@ -62,7 +62,10 @@ Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
   co_return ok();
 }
 
-Task<Result<void>> ProgramUpgrade::begin() {
+Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
+  if (level >= kChecksumLevel) CO_TRY(co_await log_.begin_new_rules());
+  queue_.keeps_names = !program_.facts().has_old_rules();
+  level_ = std::max(level, program_.facts().has_old_rules() ? kBaseLevel : kChecksumLevel);
   queue_.set_gate(program_.gate());
   if (!program_.has_transactions() && program_.version() < program_.versions().newest)
     CO_TRY(co_await begin_new_log());
@@ -131,7 +134,14 @@ Task<Result<TxId>> ProgramUpgrade::raise_version(bool force) {
   CO_TRY(check_all_can_follow(force));
   const ProgramVersion record{program_.versions().newest,
                               program_.has_transactions() ? program_.version() : 0};
-  co_return co_await log_.apply_record(FrameKind::kProgramVersion, encode(record));
+  CO_ASSIGN_OR_RETURN(const TxId txid,
+                      co_await log_.apply_record(FrameKind::kProgramVersion, encode(record)));
+  if (program_.version() == record.version) co_return txid;
+  co_return fail(
+      ErrorCode::kRefused,
+      fmt::format("upgrade() has thrown, so transaction {} is skipped, and the log keeps "
+                  "program version {}; the leader's log has the exception",
+                  txid.value, program_.version()));
 }
 
 Task<Result<std::string>> ProgramUpgrade::finish_version_in_force() {
@@ -159,6 +169,39 @@ Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
     if (force) known->away.clear();
     CO_TRY(check_none_is_newer(info_of(program_), newest_level(), known->there, known->away));
   }
+  CO_ASSIGN_OR_RETURN(const std::string of_program, co_await finalize_program(force));
+  const Result<std::string> of_level = co_await raise_level(force);
+  if (!of_level)
+    co_return fail(of_program.empty() ? of_level.error() : of_level.error().within(of_program));
+  co_return of_program + (of_program.empty() || of_level->empty() ? "" : "\n") + *of_level;
+}
+
+// Protocol R46.
+Task<Result<std::string>> ProgramUpgrade::raise_level(bool force) {
+  const std::uint32_t level = newest_level();
+  if (level_ >= level) co_return std::string();
+  const std::string stays = fmt::format("the log stays at feature version {}", level_);
+  std::optional<KnownReplicas> known = replicas_();
+  if (!known) co_return fail(ErrorCode::kBusy, stays + ": the replicas are not known yet");
+  std::vector<std::string> older;
+  if (!force) std::ranges::copy(known->away, std::back_inserter(known->there));
+  for (const wire::ReplicaInfo& replica : known->there)
+    if (replica.level < level) older.push_back(replica.name + " has an older release");
+  if (!older.empty())
+    co_return fail(ErrorCode::kRefused, fmt::format("{}: {}", stays, fmt::join(older, "; ")));
+  const Result<void> raised = co_await log_.writer().raise_level(level);
+  if (!raised) co_return fail(raised.error().within(stays));
+  // Each reader knows names by now. They begin first, so that the new rules see each of them.
+  queue_.keeps_names = true;
+  CO_TRY(co_await log_.begin_new_rules());
+  level_ = level;
+  co_return fmt::format(
+      "the log has feature version {} now; a release that reads only lower feature versions cannot "
+      "read it any more",
+      level);
+}
+
+Task<Result<std::string>> ProgramUpgrade::finalize_program(bool force) {
   CO_TRY(check_all_can_follow(force));
   CO_TRY(co_await clear_residue(force));
   const std::uint32_t before = program_.version();

@@ -45,6 +45,8 @@ class ProgramUpgrade {
     virtual JournalWriter& writer() = 0;
     // Resolves when the record is committed and applied.
     virtual Task<Result<TxId>> apply_record(FrameKind kind, std::string body) = 0;
+    // Commits the record at which the rules of feature version 6 begin, unless they hold.
+    virtual Task<Result<void>> begin_new_rules() = 0;
     // Makes an image of all that is applied now. Resolves when a node or the store has the image.
     virtual kj::Promise<Result<TxId>> checkpoint_now() = 0;
     // As checkpoint_now(), unless an image of the active version exists already. Returns txid 0 in
@@ -69,11 +71,13 @@ class ProgramUpgrade {
   // Whether a checkpoint record should tell the replicas to clear the residue in unions. It does so
   // only when this state clears residue and all live replicas can do that too (protocol R100).
   bool marks_clear_residue() const;
-  // Call when the state has reached the end of the log, and before the first submission.
-  Task<Result<void>> begin();
-  // Activates this program's version and schema. Returns a description of what was done, for
-  // people, or an empty text if all was active already. With `force`, unreachable replicas and
-  // nodes are ignored. A second call completes the work of an interrupted one.
+  // Call when the state has reached the end of the log, and before the first submission. `level`
+  // is that of the journal's configuration.
+  Task<Result<void>> begin(std::uint32_t level);
+  // Activates this program's version and schema, and this release's feature version. Returns a
+  // description of what was done, for people, or an empty text if all was active already. With
+  // `force`, unreachable replicas and nodes are ignored. A second call completes the work of an
+  // interrupted one.
   Task<Result<std::string>> finalize(bool force);
 
  private:
@@ -85,6 +89,8 @@ class ProgramUpgrade {
   Task<void> await_the_others();
   Task<void> hear_of_the_others();
   Task<Result<std::string>> finish_version_in_force();
+  Task<Result<std::string>> finalize_program(bool force);
+  Task<Result<std::string>> raise_level(bool force);
   Task<Result<void>> begin_new_log();
   Task<Result<TxId>> raise_version(bool force);
 
@@ -93,6 +99,7 @@ class ProgramUpgrade {
   SubmitQueue& queue_;
   Log& log_;
   const ReplicasOfLastDay replicas_;
+  std::uint32_t level_ = 0;  // of the log
   Turns turns_;
   Tasks tasks_;  // destroyed first
 };

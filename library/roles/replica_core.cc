@@ -21,6 +21,9 @@ constexpr std::chrono::seconds kCandidacyAfterClose{1};
 // (R52).
 constexpr std::chrono::milliseconds kSlowStop{100};
 
+// A standby that has undone a transaction reports that only when the leader's skip is this late.
+constexpr std::chrono::seconds kSkipPatience{3};
+
 // Another replica may answer, and this one may be fit again later.
 Error refusal_of_read(const Error& why) {
   if (why.code() == ErrorCode::kClosed) return why;
@@ -144,6 +147,11 @@ void ReplicaCore::name_active(std::string who) {
   if (leader_.get() == nullptr && !closed_) queue_.refuse(standby_refusal());
 }
 
+bool ReplicaCore::awaits_skip() const {
+  return state_.may_get_past_failure() && !standby_.problem() &&
+         seams_.clock.now() < state_.failure()->at + kSkipPatience;
+}
+
 // The one list of a replica's problems, the worst first.
 std::optional<ReplicaProblem> ReplicaCore::problem() const {
   using enum ReplicaProblem::Effect;
@@ -153,8 +161,10 @@ std::optional<ReplicaProblem> ReplicaCore::problem() const {
   if (checks_.doubt()) return {{kWrong, *checks_.doubt()}};
   if (checks_.contradiction()) return {{kWrong, *checks_.contradiction()}};
   if (rescue_->loss()) return {{kStopped, *rescue_->loss()}};
+  if (awaits_skip()) return std::nullopt;
   if (failure && !failure->may_be_skipped_as(config_.skip))
-    return {{kStopped, error_of(*failure, state_.machine())}};
+    return {
+        {state_.may_get_past_failure() ? kBehind : kStopped, error_of(*failure, state_.machine())}};
   if (following && following->code() == ErrorCode::kNewerLayout) return {{kStopped, *following}};
   // The program is outdated for the image that it needs.
   if (following && following->code() == ErrorCode::kRefused && !state_.is_good() && !failure)
@@ -162,6 +172,7 @@ std::optional<ReplicaProblem> ReplicaCore::problem() const {
   if (!standby_.load_progress().empty())
     return {{kBehind, Error(ErrorCode::kBusy, standby_.load_progress())}};
   if (auto why = trouble()) return {{kBehind, *std::move(why)}};
+  if (state_.dissent()) return {{kBehind, *state_.dissent()}};
   if (auto why = teller_.stopping_for(kSlowStop)) return {{kBehind, *std::move(why)}};
   if (failure) return {{kNone, error_of(*failure, state_.machine())}};
   return std::nullopt;
@@ -272,6 +283,7 @@ Task<Result<void>> ReplicaCore::stand(bool force) {
   leader_ = kj::mv(*leader);
   standby_.forget_problem();
   failure_to_lead_.reset();
+  if (has_viewers()) views_.publish();  // a repeat may be answered at once (R160)
   queue_.accept(leader_->epoch());
   leader_->pump();
   teller_.tell_active(leader_->epoch(), leader_->hold());
@@ -399,7 +411,9 @@ Task<Result<TxId>> ReplicaCore::acknowledged_if_behind() {
 wire::ProgramInfo ReplicaCore::program() const {
   wire::ProgramInfo info = info_of(state_.program());
   if (std::optional<std::string> slow = state_.cost().complaint(seams_.clock.now()))
-    info.suspicions.insert(info.suspicions.begin(), *std::move(slow));
+    info.warnings.push_back(*std::move(slow));
+  if (std::optional<std::string> skips = state_.warning_of_skips())
+    info.warnings.push_back(*std::move(skips));
   return info;
 }
 
@@ -444,14 +458,14 @@ Status ReplicaCore::status() const {
   Status status = reign() ? leader_->status() : Status();
   if (const std::optional<ReplicaProblem> found = problem()) status.failure = found->why.text();
   if (reign()) return status;
-  status.role = closed_            ? Status::Role::kClosed
-                : state_.failure() ? Status::Role::kFailed
-                                   : Status::Role::kStandby;
+  status.role = closed_                              ? Status::Role::kClosed
+                : state_.failure() && !awaits_skip() ? Status::Role::kFailed
+                                                     : Status::Role::kStandby;
   status.program = status_of(state_.program());
-  status.suspicions = state_.suspicions();
+  status.skips = state_.own_skips();
   status.memory = state_.memory();
   status.background = background();
-  if (state_.is_good()) status.timers.count = detail::TimerSet::timers_of(state_.machine());
+  if (state_.is_readable()) status.timers.count = detail::TimerSet::timers_of(state_.machine());
   status.queue_bytes = queue_.held_bytes();
   standby_.report(status);
   return status;
@@ -460,6 +474,8 @@ Status ReplicaCore::status() const {
 // Worker threads fill the state machine during the load of an image. The loader holds the turn, so
 // the read waits for it.
 kj::Promise<void> ReplicaCore::inspect(std::function<void()> read) {
+  if (state_.is_good() && !state_.is_readable())
+    return applied_.wait().then([this, read = std::move(read)] { return inspect(read); });
   if (!state_.is_good() && !state_.failure())
     return roles_.take().then([read = std::move(read)](Turns::Turn&&) { read(); });
   read();

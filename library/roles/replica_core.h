@@ -9,7 +9,7 @@
 // Owns:      the state, and the role that it is in.
 // Threads:   the event loop's.
 // Errors:    a standby that cannot read the journal tries again for ever, and status() says why.
-//            When apply() threw it does not lead, unless LeaderConfig::skip names that transaction.
+//            When apply() threw it does not lead, unless that transaction may still be skipped.
 // Invariant: one role at a time. The state holds committed transactions only, so no role has to
 //            take anything back.
 #pragma once
@@ -103,9 +103,9 @@ class ReplicaCore final : public LeaderOwner {
   std::optional<ReplicaProblem> problem() const;
   // Why it cannot lead: it is closed, or its problem is at least kStopped.
   std::optional<Error> unfit() const;
-  // It has applied a transaction of another build that its validate() refuses (R101).
-  bool may_be_outdated() const {
-    return state_.program().suspicions()->has(Suspicion::kInvalidTransaction);
+  // Another replica is more likely to lead well: this one waits for a skip, or dissents.
+  bool should_lead_last() const {
+    return state_.dissent() || (state_.failure() && !state_.may_skip_failure());
   }
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
@@ -141,7 +141,10 @@ class ReplicaCore final : public LeaderOwner {
   // acknowledged transactions (Q7). It may never resolve.
   Task<Result<TxId>> acknowledged_if_behind();
   // Gives readers the state as it is now.
-  void publish_view() { views_.publish(); }
+  void publish_view() override { views_.publish(); }
+  bool has_viewers() const override { return !config_.is_engine && views_.is_followed(); }
+  // False for a moment while the leader waits for the record of its own skip.
+  bool is_readable() const { return state_.is_readable(); }
   // These three are ViewPublisher's.
   void follow_views() { views_.follow(); }
   bool shows(TxId txid) { return views_.shows(txid); }
@@ -182,6 +185,7 @@ class ReplicaCore final : public LeaderOwner {
   Task<void> follow_anew();
   std::optional<Error> why_state_is_wrong() const;
   bool is_stalled() const;
+  bool awaits_skip() const;
   void follow();
   void publish_unless_engine();
   Task<Result<Epoch>> begin_reign(bool force);

@@ -115,7 +115,7 @@ Task<Result<void>> Standby::prepare() {
   if (!state_.is_good()) reporting = run_eagerly(report_load());
   const Result<void> begun = co_await recovery.begin();
   reporting = nullptr;
-  if (begun) CO_TRY(state_.check_map_names(*opened_.journal));
+  if (begun) state_.end_start();
   // A replica whose process died of a transaction stays up. So the operator's tools hear of that
   // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
   // which the skip needs.

@@ -12,6 +12,8 @@ namespace {
 
 // Applied before the loop has its turn.
 constexpr std::uint64_t kTransactionsAtOnce = 128;
+// Far more than a leader frames between a transaction and its skip.
+constexpr std::uint64_t kUnappliedBytesMax = 64U << 20;
 
 std::optional<CheckpointMark> mark_in(const FrameView& frame) {
   if (frame.header->frame_kind() != FrameKind::kCheckpointMark) return std::nullopt;
@@ -52,34 +54,51 @@ kj::Promise<void> StateFollower::stop() {
   return between_.wait();
 }
 
-// False: the state must be made anew.
+// False: this follower has ended.
 Task<bool> StateFollower::take(std::vector<FrameView> frames) {
-  std::uint64_t since_turn = 0;
+  bool must_load = false;
   for (FrameView& frame : frames) {
-    const bool skips = frame.header->frame_kind() == FrameKind::kSkip;
-    if (skips && frame.header->first() > state_.known_skip()) {
-      state_.forget();
-      co_return false;
-    }
-    if (!state_.is_good()) continue;
+    must_load = !state_.foresee(frame) || must_load;
+    unapplied_bytes_ += frame.header->frame_bytes();
+    unapplied_.push_back(std::move(frame));
+  }
+  if (must_load) state_.forget();
+  if (must_load || (state_.is_good() && has_dropped_frames_)) co_return false;
+  co_await apply_unapplied();
+  if (!state_.is_good() &&
+      (!state_.may_get_past_failure() || unapplied_bytes_ > kUnappliedBytesMax)) {
+    unapplied_.clear();
+    unapplied_bytes_ = 0;
+    has_dropped_frames_ = true;
+  }
+  co_return true;
+}
+
+Task<void> StateFollower::apply_unapplied() {
+  std::uint64_t since_turn = 0;
+  if (state_.is_good()) apply_.resume();
+  while (state_.is_good() && !unapplied_.empty()) {
+    const FrameView frame = unapplied_.front();
     since_turn += frame.header->transactions;
     const std::optional<CheckpointMark> mark = mark_in(frame);
-    apply_.add(std::move(frame), {}, 0);
+    apply_.add(frame, {}, 0);
     apply_.start();
     if (!apply_.idle()) co_await applied_.wait();
+    if (state_.position().txid < frame.header->last()) break;
+    unapplied_bytes_ -= frame.header->frame_bytes();
+    unapplied_.pop_front();
     if (mark && state_.is_good()) on_mark_(*mark, apply_.freeze_now());
     if (since_turn < kTransactionsAtOnce) continue;
     since_turn = 0;
     co_await seams_.clock.after(std::chrono::nanoseconds(0));
   }
-  co_return true;
 }
 
 void StateFollower::hear(const std::vector<FrameView>& frames) {
   if (frames.empty()) return;
   committed_ = frames.back().header->last();
   // After a failure of apply() nothing leaves the list, and the oldest entry says enough.
-  if (!state_.is_good() && !heard_.empty()) return;
+  if (has_dropped_frames_ && !heard_.empty()) return;
   heard_.push_back({committed_, seams_.clock.now()});
 }
 

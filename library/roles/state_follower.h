@@ -3,9 +3,9 @@
 // Owns:      the frames that were read and are not applied yet.
 // Threads:   the event loop's.
 // Errors:    of run(): those of the reader. When apply() throws, the follower only looks for the
-//            record that skips the transaction. At such a record the state is forgotten, for it
-//            must be made anew without the transaction (protocol R49).
-// Invariant: a frame is applied whole, or not at all.
+//            record that skips the transaction. A state that has undone the transaction then goes
+//            on. Any other state is forgotten, for it must be made anew (protocol R49, R153).
+// Invariant: a frame is applied whole, unless apply() throws in it.
 #pragma once
 
 #include <kj/async.h>
@@ -35,7 +35,8 @@ class StateFollower final : private ApplyQueue::Listener {
                 OnMark on_mark);
   ~StateFollower() noexcept(false) {}
 
-  // Resolves when a record says that the state must be made anew, or with the reader's error.
+  // Resolves when the state must be made anew, or its frames must be read again, or with the
+  // reader's error.
   Task<Result<void>> run();
   // Resolves when no frame is half applied; run() does nothing more then, and never resolves.
   kj::Promise<void> stop();
@@ -53,6 +54,7 @@ class StateFollower final : private ApplyQueue::Listener {
 
   void hear(const std::vector<FrameView>& frames);
   Task<bool> take(std::vector<FrameView> frames);
+  Task<void> apply_unapplied();
 
   // ApplyQueue::Listener
   void on_slice() override {}
@@ -66,6 +68,9 @@ class StateFollower final : private ApplyQueue::Listener {
   const OnMark on_mark_;
   TxId committed_;
   std::deque<Heard> heard_;  // and not applied
+  std::deque<FrameView> unapplied_;  // they wait for the record of a skip
+  std::uint64_t unapplied_bytes_ = 0;
+  bool has_dropped_frames_ = false;
   bool taking_ = false;      // frames are being applied
   bool stopping_ = false;
   Signal applied_;

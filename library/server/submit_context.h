@@ -135,7 +135,7 @@ struct SubmitContext {
   // --- The loop's ---
   std::function<submit_wire::Standing()> standing;
   // As ClientTable::answer(). Precondition: the replica leads.
-  std::function<std::optional<Result<Committed>>(const SubmissionId&)> remembered;
+  std::function<std::optional<Result<Committed>>(const SubmissionId&, RequestDigest)> remembered;
   submit_wire::Directory directory{};
 
   // --- Any thread's ---

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <utility>
 #include <variant>
@@ -15,6 +16,7 @@
 #include "journal/wire/oldest_peer.h"
 #include "journal/wire/stall_guard.h"
 #include "library/server/admission.h"
+#include "library/state/idempotency_keys.h"
 
 namespace varve {
 namespace {
@@ -42,6 +44,12 @@ struct SubmitSession::WayBack {
   // On the loop, within the transaction's completion.
   Done done_of(const Sent& sent, Result<Committed> result) const {
     Done done{sent.round, std::move(result), ground.queue.tells_repeat};
+    if (!done.result && done.result.error().cause() == ErrorCause::kSkipped) {
+      done.is_repeat = false;
+      if (knows_skips) return done;  // it has used up its number, as a success does (U25)
+      // At this code an older submitter takes a new identity, and sends nothing again.
+      done.result = fail(ErrorCode::kOutOfOrder, done.result.error().text());
+    }
     if (!done.result) judge_failure(sent, done);
     // The round ends now, and not when the session hears of the failure. Otherwise a later
     // transaction could take effect before this one (U22).
@@ -54,13 +62,13 @@ struct SubmitSession::WayBack {
     const ErrorCode code = done.result.error().code();
     const bool term_lasts = ground.standing().reign == sent.reign;
     done.is_answer = code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder ||
-                     (sent.is_unfit && concerns_one(code) && term_lasts);
+                     code == kNoRoomForKey || (sent.is_unfit && concerns_one(code) && term_lasts);
     done.is_repeat = false;
     // The leader reports a full journal only if the transaction has had no effect (U13). While the
     // term lasts, all earlier submissions are applied by now, so the client table shows whether an
     // earlier copy took effect.
     if (code != ErrorCode::kNoSpace || !term_lasts) return;
-    std::optional<Result<Committed>> before = ground.remembered(sent.id);
+    std::optional<Result<Committed>> before = ground.remembered(sent.id, sent.digest);
     done.is_full = !before;
     if (before && *before) done = {sent.round, *std::move(before), true};
   }
@@ -69,6 +77,7 @@ struct SubmitSession::WayBack {
   const std::shared_ptr<IoLink> link;
   const std::shared_ptr<Rounds> rounds;
   const std::weak_ptr<SubmitSession> session;
+  const bool knows_skips;
 };
 
 SubmitSession::~SubmitSession() noexcept {
@@ -120,6 +129,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   if (!takes_directory_ && !is_probe_) co_return fail(peer_is_too_old("this client"));
   serves_both_ = rights.read && rights.write;  // U16
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
+  knows_skips_ = submit_wire::knows_skips(first);
   queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
@@ -129,7 +139,8 @@ void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   CHECK(rounds_ == nullptr);
   submitter_ = hello.submitter;
   rounds_ = ground_.submitters.join(submitter_);
-  way_back_ = std::make_shared<WayBack>(WayBack{ground_, thread_.link, rounds_, weak_from_this()});
+  way_back_ = std::make_shared<WayBack>(
+      WayBack{ground_, thread_.link, rounds_, weak_from_this(), knows_skips_});
   bytes_max_ = thread_.standing().transaction_bytes_max;
 }
 
@@ -147,6 +158,7 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
       directory.passes_calls = ground_.passes_calls;
+      directory.takes_names = true;
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = thread_.standing();
@@ -179,8 +191,13 @@ bool SubmitSession::is_trusted() {
 }
 
 Result<void> SubmitSession::check_rights(const submit_wire::Message& message) {
-  bool needs_name = std::holds_alternative<submit_wire::Batch>(message) &&
-                    detail::MachineHooks::of(ground_.machine).submitters != nullptr;
+  detail::MachineHooks& hooks = detail::MachineHooks::of(ground_.machine);
+  const bool is_batch = std::holds_alternative<submit_wire::Batch>(message);
+  // A program that has no use for names gets that of an unknown replica itself into its log.
+  if (is_batch && claims_to_be_replica_) is_trusted();
+  bool needs_name =
+      is_batch && (hooks.submitters != nullptr ||
+                   std::atomic_ref(hooks.reads_submitter).load(std::memory_order_relaxed));
   if (const auto* queries = std::get_if<submit_wire::Queries>(&message);
       queries != nullptr && queries_) {
     for (const submit_wire::Queries::One& query : queries->all) {
@@ -313,10 +330,13 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
                         .id = &entry.id,
                         .reign = batch.reign,
                         .peer = is_trusted_ ? nullptr : &rights_.name,
-                        .is_exact = entry.is_exact};
+                        .forwarded_name = entry.submitter};
+  const bool has_bytes = entry.form != submit_wire::Entry::Form::kLeftOut;
+  submission.digest = has_bytes ? digest_of_request(entry.bytes) : RequestDigest{entry.digest};
   if (entry.size > bytes_max_) submission.unfit = too_large(entry.size, bytes_max_);
   submission = checked(ground_.machine, ground_.queue, std::move(submission));
-  const Sent sent{batch.reign, batch.round, entry.id, submission.unfit.has_value()};
+  const Sent sent{batch.reign, batch.round, entry.id, submission.unfit.has_value(),
+                  submission.digest};
   Engine::Completion done = [way = way_back_, sent](Result<Committed> result) {
     if (way->link->is_closed_at_loop()) return;
     way->link->to_thread([way, done = way->done_of(sent, std::move(result))]() mutable {

@@ -24,6 +24,8 @@ ApplyFailure failure_of_apply(TxId txid) {
   } catch (const std::exception& error) {
     return {txid, error.what(),
             is_lack_of_memory(error) ? ApplyFailure::Cause::kOutOfMemory : kThrew};
+  } catch (const Rollback&) {
+    return {txid, "a varve::Rollback, but only a RecordState can undo a transaction"};
   } catch (...) {
     return {txid, "an exception of unknown type"};
   }
@@ -47,17 +49,13 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
     return Error(ErrorCode::kRefused,
                  fmt::format("the program \"{}\" stops before transaction {}: {}", name, txid,
                              failure.thrown));
-  if (failure.cause == ApplyFailure::Cause::kSuspected)
-    return Error(ErrorCode::kRefused,
-                 fmt::format("the program \"{}\" stops at transaction {}: {}; without "
-                             "Options::stop_on_suspicion it only reports that",
-                             name, txid, failure.thrown));
   if (failure.cause == ApplyFailure::Cause::kChanged)
     return Error(
         ErrorCode::kRefused,
         fmt::format(
             "this build of \"{}\" replays the log up to transaction {} to another state than "
-            "the last one had, in {}: apply() has changed; keep its old rules for the old "
+            "the last one had, in {}: apply() has changed, or depends on more than the "
+            "transactions; keep its old rules for the old "
             "version (StateMachine::versions()), or make an image with the old build first "
             "(`varve ha checkpoint`), or start once with Options::accept_changed_replay",
             name, txid, failure.thrown));

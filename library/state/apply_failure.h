@@ -1,6 +1,7 @@
-// Calls apply(), which must not throw, and says what to do when it does.
+// Why a state has stopped at a transaction, and what to do about it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,10 +16,9 @@ struct ApplyFailure {
     kThrew,
     kOutdated,  // this program does not understand the transaction (protocol R82, R84, R101)
     kDied,      // this build has ended there twice (R87)
-    kChanged,   // the state after it is not the one that the last build had (R86)
+    kChanged,   // the state is not the one that another process had there (R86, R156)
     kMisreads,  // this program gives the bytes of the segment another meaning (R103)
     kOutOfMemory,
-    kSuspected,  // it has misused a map, and Options::stop_on_suspicion is set (R123)
   };
 
   // In the other cases the transaction is sound, and the program is the wrong one.
@@ -30,22 +30,15 @@ struct ApplyFailure {
   TxId txid;
   std::string thrown;  // what the exception says, or else the reason
   Cause cause = Cause::kThrew;
+  // The rest is of kThrew.
+  bool is_undone = false;  // the state is that before the transaction (R150)
+  Epoch epoch{};           // of the transaction
+  std::chrono::nanoseconds at{0};
+  bool was_searched = false;  // this replica has won the whole log, and has found no skip
 };
 
 // Precondition: an exception is being handled.
 ApplyFailure failure_of_apply(TxId txid);
-
-// After a failure nobody knows what the exception left of the state: it must be loaded anew before
-// anything else is applied to it.
-inline std::optional<ApplyFailure> try_apply(StateMachine& machine, TxId txid, Bytes transaction,
-                                             Reply& reply) {
-  try {
-    reply = machine.apply(txid, transaction);
-    return std::nullopt;
-  } catch (...) {
-    return failure_of_apply(txid);
-  }
-}
 
 // For the user: which state machine, which transaction, how to print it, and the ways out.
 Error error_of(const ApplyFailure& failure, const StateMachine& machine);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <span>
 
@@ -77,6 +78,19 @@ void ApplyNotes::forget_deaths() {
   page_->deaths = 0;
 }
 
+// The epoch is written last, so a crash in between proves nothing of the new term.
+void ApplyNotes::begin_term(Epoch epoch, TxId applied) {
+  page_->term = {options_.build, options_.boot, Epoch(), applied};
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+  page_->term.epoch = epoch;
+}
+
+bool ApplyNotes::has_not_answered(TxId txid, Epoch epoch) const {
+  const ApplyNotesPage::Term& term = page_->term;
+  return term.epoch == epoch && term.answered < txid && term.build == options_.build &&
+         term.boot == options_.boot;
+}
+
 void ApplyNotes::begin_at(TxId txid) {
   bases_.clear();
   count_from(txid);
@@ -105,22 +119,17 @@ std::optional<std::string> ApplyNotes::pass(const LogPosition& position,
   if (is_comparable) program.add_checksums(parts_);
   const bool is_there = awaits_noted_state_ && position == last && is_comparable;
   std::string differing = is_there ? differing_parts(program) : "";
-  const bool is_proof = !differing.empty();
-  if (is_there && !is_proof && has_other_replies()) differing = "its replies";
+  if (is_there && differing.empty() && has_other_replies()) differing = "its replies";
   if (!differing.empty()) {
     const bool is_same_build = page_->state.build == options_.build;
-    if (!is_same_build && !options_.accepts_changed_replay &&
-        (is_proof || options_.stops_on_suspicion))
-      return differing;
-    const char* cause = "apply() has changed; if its rules have changed too, declare a version";
-    if (options_.accepts_changed_replay)
-      cause = "accept_changed_replay lets it pass; remove that option";
-    if (is_same_build) cause = "apply() depends on more than the transactions";
-    program.suspicions()->report(
-        Suspicion::kChangedReplay,
-        fmt::format(
-            "the replay up to transaction {} differs from what the last process had, in {}: {}",
-            position.txid.value, differing, cause));
+    if (!is_same_build && !options_.accepts_changed_replay) return differing;
+    // The last process may be the one that had a corrupt memory. The log's checksums decide.
+    (*log_)(is_same_build ? LogLevel::kError : LogLevel::kWarning,
+            fmt::format("the replay up to transaction {} differs from what the last process had, "
+                        "in {}: {}",
+                        position.txid.value, differing,
+                        is_same_build ? "apply() depends on more than the transactions"
+                                      : "accept_changed_replay lets it pass; remove that option"));
   }
   awaits_noted_state_ = false;
   note(position, program, is_comparable);

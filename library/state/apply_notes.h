@@ -3,7 +3,8 @@
 // at one transaction does not apply it again (protocol R87). Second, the position and the checksums
 // of the state are noted after each frame. A new build stops if its replay reaches that position
 // with other checksums (R86). For a state without checksums the page has digests of the replies
-// instead. Other replies are only a suspicion.
+// instead. A leader also notes how far it has answered, so that its next process may skip a later
+// transaction (R154).
 //
 // Owns:    one mapped page beside the images. Its layout is in docs/internals/formats.md.
 // Threads: the event loop's.
@@ -34,10 +35,10 @@ struct ApplyNotesOptions {
   std::string path;         // empty: no notes
   std::uint64_t build = 0;  // see build_id()
   bool accepts_changed_replay = false;
-  bool stops_on_suspicion = false;
   // See MemoryFacts.
   std::uint32_t memory_limit_mib = 0;
   std::uint32_t memory_kills = 0;
+  std::uint64_t boot = 0;
 };
 
 struct ApplyNotesPage {
@@ -50,7 +51,14 @@ struct ApplyNotesPage {
     std::uint64_t build = 0;
     LogPosition position;
     std::uint64_t part_count = 0;
-    std::array<Part, 248> parts;
+    std::array<Part, 246> parts;
+  };
+  // The last term in which a process with this page has served.
+  struct Term {
+    std::uint64_t build = 0;
+    std::uint64_t boot = 0;  // after another start of the machine the page may be stale
+    Epoch epoch;
+    TxId answered;  // no submitter has heard of a later transaction
   };
 
   std::array<char, 8> magic = {'V', 'A', 'R', 'V', 'E', 'A', 'P', '1'};
@@ -63,6 +71,7 @@ struct ApplyNotesPage {
   std::uint32_t memory_limit_mib = 0;  // at the start of that process; 0: both are unknown
   std::uint32_t memory_kills = 0;
   State state;
+  Term term;
 };
 static_assert(sizeof(ApplyNotesPage) == 4096);
 
@@ -86,6 +95,17 @@ class ApplyNotes {
   // hit apply() by chance.
   bool kills(TxId txid) const { return txid == page_->died_at && page_->deaths >= 2; }
   const std::string& path() const { return options_.path; }
+
+  // A leader calls the first before it serves, and the second before it answers up to `txid`.
+  void begin_term(Epoch epoch, TxId applied);
+  void note_answers(TxId txid) { page_->term.answered = txid; }
+  // True only if this replica has logged the transaction, and has told nobody of its result.
+  bool has_not_answered(TxId txid, Epoch epoch) const;
+
+  // The log has shown that this process's state is wrong, so no later start must compare with it.
+  void forget_own_state() {
+    if (!awaits_noted_state_) page_->state.part_count = 0;
+  }
 
   // Starts over with a state that was loaded from the image of `txid`, or is empty.
   void begin_at(TxId txid);

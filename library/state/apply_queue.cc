@@ -14,6 +14,22 @@ namespace {
 // Transactions applied before the loop looks at the disk and the queue again: the disk idles for
 // half of a slice on average.
 constexpr std::size_t kSliceTransactions = 32;
+// A view costs a freeze, so the answers of this much apply() share one.
+constexpr std::chrono::microseconds kAnswerDelayMax{500};
+
+void tell(const UserCompletion& done, Result<Committed>&& result) {
+  if (result)
+    done(std::move(*result));
+  else
+    done(fail(std::move(result.error())));
+}
+
+Error unknown_outcome(const Ticket& ticket, const Error& why) {
+  return Error(ErrorCode::kOutcomeUnknown,
+               fmt::format("transaction {} is durable and was not applied: {}", ticket.txid.value,
+                           why.text()))
+      .with_ticket(ticket);
+}
 
 // What only the state machine has to do with.
 std::size_t to_apply(const FrameHeader& frame) {
@@ -47,32 +63,46 @@ void ApplyQueue::start() {
 
 Task<void> ApplyQueue::run() {
   while (!waiting_.empty()) {
-    const Waiting frame = std::move(waiting_.front());
+    Waiting frame = std::move(waiting_.front());
     waiting_.pop_front();
     TransactionCursor cursor = frame.frame.transactions();
     const std::size_t all = to_apply(*frame.frame.header);
     std::size_t index = 0;
     const FrameKind kind = frame.frame.header->frame_kind();
+    // The state may have stopped within this frame before.
+    for (; !broken_ && index < all &&
+           frame.frame.header->first_txid + index <= state_.applied().value;
+         ++index)
+      CHECK(cursor.next() && frame.completions.empty(), index);
     if (!broken_ && kind != FrameKind::kData && cursor.next()) {
       const auto began = seams_.clock.now();
-      if (!state_.apply_record(kind, cursor)) note_failure();
+      if (!state_.apply_record(kind, cursor)) skip_or_break(cursor);
       busy_for_ += seams_.clock.now() - began;
     }
     while (!broken_) {
       apply_slice(frame, cursor, index);
       if (broken_ || index == all) break;
+      if (held_for_ >= kAnswerDelayMax) answer_held();
       listener_.on_slice();
       // The loop sees what the disk has done meanwhile.
       co_await end_slice(!frame.completions.empty());
     }
-    state_.growth().add(*frame.frame.header);
-    if (!broken_) state_.end_frame(frame.frame.header->position());
+    if (!broken_) {
+      state_.growth().add(*frame.frame.header);
+      state_.end_frame(frame.frame.header->position());
+    }
     if (!broken_ && state_.failure()) note_failure();
+    const bool awaits_skips =
+        !own_skips_.empty() && (broken_ || waiting_.empty() || frames_ahead_-- == 0);
+    if (awaits_skips) co_await await_own_skips();
+    answer_held();
     if (broken_)
       leave(frame, index);
     else
       finish(frame);
-    if (busy_for_ >= ApplyCost::kSlice && !broken_) co_await end_slice(!frame.completions.empty());
+    // After skips the readers get their turn, before the next failure hides the state again.
+    if ((busy_for_ >= ApplyCost::kSlice || (awaits_skips && !waiting_.empty())) && !broken_)
+      co_await end_slice(!frame.completions.empty());
   }
   running_ = false;
   listener_.on_idle();
@@ -88,26 +118,75 @@ kj::Promise<void> ApplyQueue::end_slice(bool leads) {
                                     : std::chrono::nanoseconds(0));
 }
 
-void ApplyQueue::apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index) {
+void ApplyQueue::apply_slice(Waiting& frame, TransactionCursor& cursor, std::size_t& index) {
   const std::size_t begin = index;
   const std::size_t all = to_apply(*frame.frame.header);
   const std::size_t end = frame.at_once ? all : std::min(all, index + kSliceTransactions);
   if (begin == end) return;
   const auto began = seams_.clock.now();
+  const bool has_viewers = listener_.has_viewers();
   std::chrono::nanoseconds took{0};
   for (; index < end && took < ApplyCost::kSlice; ++index, took = seams_.clock.now() - began) {
     CHECK(cursor.next());
     auto done = state_.apply(cursor);
-    if (!done) return note_failure();
+    if (!done) {
+      const Skip* const skip = skip_or_break(cursor);
+      if (skip == nullptr) return;
+      done = fail(refusal_of_skipped(skip->txid, skip->reason));
+    }
     if (frame.completions.empty()) continue;
-    if (*done)
-      frame.completions[index](std::move(**done));
-    else
-      frame.completions[index](fail(done->error()));
+    if (has_viewers || !own_skips_.empty() || !held_.empty()) {
+      held_.push_back({std::move(frame.completions[index]),
+                       *std::move(done),
+                       {cursor.txid(), cursor.epoch(), frame.frame.header->self}});
+      continue;
+    }
+    state_.notes().note_answers(cursor.txid());
+    tell(frame.completions[index], *std::move(done));
   }
   busy_for_ += took;
+  if (!held_.empty()) held_for_ += took;
   state_.cost().note(seams_, index - begin, took);
   cost_ += (static_cast<double>(took.count()) / static_cast<double>(index - begin) - cost_) / 8;
+}
+
+// Null: the queue is broken.
+const Skip* ApplyQueue::skip_or_break(const TransactionCursor& transaction) {
+  answer_held();  // these do not depend on the record
+  std::optional<Skip> skip =
+      listener_.leads() ? state_.skip_own_failure(transaction) : std::nullopt;
+  if (!skip) return note_failure(), nullptr;
+  // The state shows to no reader meanwhile, so only the frames that are here now may follow.
+  if (own_skips_.empty()) frames_ahead_ = waiting_.size();
+  own_skips_.push_back({*skip, listener_.append_skip(*skip)});
+  return &own_skips_.back().skip;
+}
+
+// Without its records the state is one that the log does not give.
+Task<void> ApplyQueue::await_own_skips() {
+  std::optional<Error> failure;
+  TxId last;
+  for (OwnSkip& own : own_skips_) {
+    const Result<TxId> record = co_await kj::mv(own.record);
+    if (record) state_.count_own_skip(own.skip);
+    if (!record && !failure)
+      failure = record.error().within(fmt::format("skipping transaction {}", own.skip.txid.value));
+    last = std::max(last, record.value_or(TxId()));
+  }
+  own_skips_.clear();
+  if (!failure) co_return state_.confirm_own_skips(last);
+  broken_.emplace(ErrorCode::kClosed, failure->text());
+  for (Held& held : held_) held.result = fail(unknown_outcome(held.ticket, *broken_));
+  state_.forget();
+}
+
+void ApplyQueue::answer_held() {
+  if (held_.empty() || !own_skips_.empty()) return;
+  if (!state_.is_forgotten()) state_.notes().note_answers(held_.back().ticket.txid);
+  if (listener_.has_viewers()) listener_.publish_view();
+  for (Held& held : held_) tell(held.done, std::move(held.result));
+  held_.clear();
+  held_for_ = {};
 }
 
 void ApplyQueue::note_failure() {
@@ -118,12 +197,8 @@ void ApplyQueue::note_failure() {
 void ApplyQueue::leave(const Waiting& frame, std::size_t index) {
   const FrameHeader& header = *frame.frame.header;
   for (; index < frame.completions.size(); ++index) {
-    const TxId txid{header.first_txid + index};
-    Error unknown(ErrorCode::kOutcomeUnknown,
-                  fmt::format("transaction {} is durable and was not applied: {}", txid.value,
-                              broken_->text()));
-    frame.completions[index](
-        fail(unknown.with_ticket(Ticket{txid, Epoch{header.epoch}, header.self})));
+    const Ticket ticket{TxId{header.first_txid + index}, Epoch{header.epoch}, header.self};
+    frame.completions[index](fail(unknown_outcome(ticket, *broken_)));
   }
   for (auto& waiting : freezing_) waiting->fulfill(fail(*broken_));
   freezing_.clear();
@@ -131,14 +206,17 @@ void ApplyQueue::leave(const Waiting& frame, std::size_t index) {
 }
 
 void ApplyQueue::finish(const Waiting& frame) {
-  for (auto& waiting : freezing_) waiting->fulfill(freeze_now());
-  freezing_.clear();
+  if (state_.is_past_skips()) {
+    for (auto& waiting : freezing_) waiting->fulfill(freeze_now());
+    freezing_.clear();
+  }
   listener_.on_applied(*frame.frame.header, frame.bytes);
 }
 
 kj::Promise<Result<FrozenState>> ApplyQueue::freeze() {
   if (broken_) return Result<FrozenState>(fail(*broken_));
-  if (state_.applied() == state_.position().txid) return Result<FrozenState>(freeze_now());
+  if (state_.applied() == state_.position().txid && state_.is_past_skips())
+    return Result<FrozenState>(freeze_now());
   auto paf = kj::newPromiseAndFulfiller<Result<FrozenState>>();
   freezing_.push_back(kj::mv(paf.fulfiller));
   return kj::mv(paf.promise);

@@ -4,8 +4,10 @@
 // Owns:      the frames not yet applied, with the completions of their transactions; the questions
 //            for a frozen state that wait for the end of a frame.
 // Threads:   the event loop's.
-// Errors:    when apply() throws nothing is applied any more, and no state is frozen: broken() says
-//            why. Completions then fail with kOutcomeUnknown and a ticket.
+// Errors:    a leader skips a transaction that the state has undone, and holds all later answers
+//            back until that record is committed (protocol R152). After any other failure nothing
+//            is applied any more, and no state is frozen: broken() says why. Completions then fail
+//            with kOutcomeUnknown and a ticket.
 // Invariant: completions fire in txid order.
 #pragma once
 
@@ -50,6 +52,14 @@ class ApplyQueue {
     // Nothing is left to be applied.
     virtual void on_idle() = 0;
 
+    // The rest is a leader's.
+    virtual bool leads() const { return false; }
+    // Resolves with the txid of the record, when that is committed.
+    virtual kj::Promise<Result<TxId>> append_skip(const Skip& /*skip*/) { return kj::NEVER_DONE; }
+    // Whether the program takes views. Then publish_view() comes before the answers (R160).
+    virtual bool has_viewers() const { return false; }
+    virtual void publish_view() {}
+
    protected:
     ~Listener() = default;
   };
@@ -72,6 +82,11 @@ class ApplyQueue {
   // Why nothing is applied any more.
   const std::optional<Error>& broken() const { return broken_; }
 
+  // The state has got past its failure. Add its frame again.
+  void resume() { broken_.reset(); }
+  // A freeze waits for the records of skips, so more transactions would only bring more of those.
+  bool needs_pause() const { return !freezing_.empty() && !state_.is_past_skips(); }
+
   // The state at the end of a frame: at once, or when the one being applied is done.
   kj::Promise<Result<FrozenState>> freeze();
   // The same at once. Precondition: no frame is half applied, and !broken().
@@ -85,10 +100,23 @@ class ApplyQueue {
     bool at_once = false;  // before anything else is written
   };
 
+  struct Held {
+    UserCompletion done;
+    Result<Committed> result;
+    Ticket ticket;
+  };
+  struct OwnSkip {
+    Skip skip;
+    kj::Promise<Result<TxId>> record;
+  };
+
   bool soon_applied() const;
   Task<void> run();
-  void apply_slice(const Waiting& frame, TransactionCursor& cursor, std::size_t& index);
+  void apply_slice(Waiting& frame, TransactionCursor& cursor, std::size_t& index);
   kj::Promise<void> end_slice(bool leads);
+  const Skip* skip_or_break(const TransactionCursor& transaction);
+  Task<void> await_own_skips();
+  void answer_held();
   void note_failure();
   void leave(const Waiting& frame, std::size_t index);
   void finish(const Waiting& frame);
@@ -103,6 +131,10 @@ class ApplyQueue {
   double cost_ = 0;  // ns for each transaction, a moving average
   std::chrono::nanoseconds busy_for_{0};  // since the last end of a slice
   std::optional<Error> broken_;
+  std::vector<Held> held_;                // answers that wait for a view, or for own_skips_
+  std::chrono::nanoseconds held_for_{0};  // the time of apply() since the first of them
+  std::vector<OwnSkip> own_skips_;        // whose records are not known to be committed
+  std::size_t frames_ahead_ = 0;          // that may still be applied before those records
   std::vector<kj::Own<kj::PromiseFulfiller<Result<FrozenState>>>> freezing_;
   kj::Promise<void> task_ = nullptr;
 };

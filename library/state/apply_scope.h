@@ -15,9 +15,13 @@ class ApplyScope {
  public:
   ApplyScope(const StateMachine& machine, TxId txid) : hooks_(detail::MachineHooks::of(machine)) {
     set(txid, number_of_this_thread());
+    use_old_rules_on_this_thread(hooks_.has_old_rules);
   }
   ApplyScope(const ApplyScope&) = delete;
-  ~ApplyScope() { set(TxId(), 0); }
+  ~ApplyScope() {
+    set(TxId(), 0);
+    use_old_rules_on_this_thread(false);
+  }
 
   // 0: the machine applies none now.
   static TxId txid_of(const StateMachine& machine) {

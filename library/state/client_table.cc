@@ -18,24 +18,6 @@ namespace {
 
 constexpr std::uint32_t kSectionId = 65'535;  // the highest one; varve/image.h leaves it free
 
-constexpr std::uint32_t kSkipped = 1;
-
-// A record of the section: this, and the reply's data. The floor is a record without a client.
-struct AnswerHead {
-  Uuid client;
-  std::uint64_t number = 0;
-  std::uint64_t txid = 0;
-  std::uint64_t code = 0;
-  std::uint32_t data_bytes = 0;
-  std::uint32_t flags = 0;
-};
-static_assert(sizeof(AnswerHead) == 48);
-
-void write_record(const AnswerHead& head, std::string_view data, std::string& record) {
-  if (record.capacity() > 2 * (sizeof(head) + data.size())) std::string().swap(record);
-  record.assign(as_text(bytes_of(head))).append(data);
-}
-
 // Null: the ring does not have that answer.
 const std::string* record_in(const ClientTable::Ring& ring, std::uint64_t number) {
   if (number > ring.last || ring.last - number >= ring.records.size()) return nullptr;
@@ -62,22 +44,10 @@ RecordProducer part_from(ClientTable::Frozen rings, std::size_t at, std::size_t 
   };
 }
 
+// The floor is a record without a client.
 Result<AnswerKey> key_of(Bytes record) {
-  if (record.size() < sizeof(AnswerHead)) return fail(ErrorCode::kDamaged, "is too short");
-  const auto head = load_as<AnswerHead>(record);
-  if (record.size() != sizeof(AnswerHead) + head.data_bytes)
-    return fail(ErrorCode::kDamaged, "has another size than it says");
+  ASSIGN_OR_RETURN(const AnswerHead head, head_of_answer(record));
   return AnswerKey{head.client, head.number};
-}
-
-Result<Committed> answer_in(Bytes record) {
-  const auto head = load_as<AnswerHead>(record);
-  if ((head.flags & kSkipped) != 0)
-    return fail(
-        ErrorCode::kExpired,
-        fmt::format("transaction {} is in the log, and an operator has skipped it", head.txid));
-  return Committed{TxId{head.txid},
-                   Reply{head.code, std::string(as_text(record.subspan(sizeof(AnswerHead))))}};
 }
 
 }  // namespace
@@ -137,50 +107,83 @@ void LargeReplies::reset() {
 
 Error out_of_order(const SubmissionId& id, std::uint64_t next) {
   return {ErrorCode::kOutOfOrder,
-          fmt::format("not applied: it is number {} of its client, and number {} is missing; "
-                      "submit again from that one on",
+          fmt::format("not applied: it is number {} of its client, whose next number is {}",
                       id.number, next)};
 }
 
 std::uint64_t ClientTable::last_number(Uuid client) const {
+  if (keys_.find(client)) return 1;
   const auto known = clients_.find(client);
   return known == clients_.end() ? 0 : known->second.ring->last;
 }
 
-std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id) const {
+std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id,
+                                                     RequestDigest digest) const {
+  const auto repeat = [&](Bytes record) {
+    return answer_in(record, digest).and_then([this](Committed first) {
+      return large_.complete(std::move(first));
+    });
+  };
+  if (const std::optional<Bytes> record = is_key(id) ? keys_.find(id.client.id) : std::nullopt)
+    return repeat(*record);
   const auto client = clients_.find(id.client.id);
   const bool is_known = client != clients_.end();
   const std::uint64_t next = is_known ? client->second.ring->last + 1 : 1;
-  if (!is_known && id.client.born < floor_)
-    return fail(ErrorCode::kExpired,
-                "not applied: its client has not submitted for so long that nobody knows whether "
-                "this transaction took effect; get a new identity");
+  // A client over HTTP does not tell its age. Its number shows that it has written before.
+  const bool may_be_forgotten = id.client.born < floor_ || (id.client.born.value == kTxidMax &&
+                                                            id.number > 1 && floor_.value > 0);
+  if (!is_known && may_be_forgotten)
+    return fail(
+        ErrorCode::kExpired,
+        "not applied: the replicas have forgotten its client, so continue under a new name or "
+        "identity; this attempt has had no effect, but an earlier attempt of this "
+        "transaction may have had one");
   if (id.number == next) return std::nullopt;
   if (id.number > next) return fail(out_of_order(id, next));
-  if (const std::string* record = is_known ? record_in(*client->second.ring, id.number) : nullptr) {
-    ASSIGN_OR_RETURN(Committed first, answer_in(as_bytes(*record)));
-    return large_.complete(std::move(first));
-  }
+  if (const std::string* record = is_known ? record_in(*client->second.ring, id.number) : nullptr)
+    return repeat(as_bytes(*record));
   return fail(ErrorCode::kExpired,
               fmt::format("it took effect before: it is number {} of its client, which has come to "
                           "number {}; only the last {} answers are kept",
                           id.number, next - 1, kAnswersOfAClientMax));
 }
 
-void ClientTable::note(const SubmissionId& id, TxId txid, const Reply& reply) {
-  const bool fits = reply.data.size() <= kRepeatedDataBytesMax;
-  if (!fits) large_.put(txid, reply.data);
-  if (fits)
-    put(id, txid, 0, reply);
-  else
-    put(id, txid, 0, Reply{reply.code, {}});
+void ClientTable::note(const SubmissionId& id, TxId txid, const Reply& reply, Request request) {
+  if (reply.data.size() <= kRepeatedDataBytesMax) return put(id, txid, 0, reply, request);
+  large_.put(txid, reply.data);
+  put(id, txid, 0, Reply{reply.code, {}}, request);
 }
 
-void ClientTable::note_skipped(const SubmissionId& id, TxId txid) {
-  put(id, txid, kSkipped, {});
+// 0.8.0 keeps no reason, and its replicas must get the same table.
+void ClientTable::note_skipped(const SubmissionId& id, TxId txid, const std::string& reason,
+                               Request request) {
+  const std::size_t kept = request.digest == RequestDigest() ? 0 : kRepeatedDataBytesMax;
+  put(id, txid, AnswerHead::kSkipped, {.data = reason.substr(0, kept)}, request);
 }
 
-void ClientTable::put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply) {
+void ClientTable::expire_keys(std::uint64_t wall_us) {
+  constexpr int kKeysAtOnce = 8;
+  for (int count = 0; count < kKeysAtOnce; ++count) {
+    const std::optional<TxId> expired = keys_.expire_one(wall_us);
+    if (!expired) return;
+    large_.erase(*expired);
+  }
+}
+
+void ClientTable::put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply,
+                      Request request) {
+  AnswerHead head{id.client.id,
+                  id.number,
+                  txid.value,
+                  reply.code,
+                  static_cast<std::uint32_t>(reply.data.size()),
+                  flags | (static_cast<std::uint32_t>(request.digest) << 1U)};
+  if (is_key(id) && request.digest != RequestDigest()) {
+    head.number = request.wall_us;
+    std::string record;
+    write_answer(head, reply.data, record);
+    return keys_.put(as_bytes(record));
+  }
   const auto [found, is_new] = clients_.try_emplace(id.client.id);
   Client& client = found->second;
   CHECK(id.number == client.ring->last + 1 && client.txid < txid, id.number, client.ring->last,
@@ -190,9 +193,7 @@ void ClientTable::put(const SubmissionId& id, TxId txid, std::uint32_t flags, co
   client.txid = txid;
   if (std::exchange(client.is_frozen, false)) client.ring = std::make_shared<Ring>(*client.ring);
   std::string& record = place_of(*client.ring, id.number);
-  write_record({id.client.id, id.number, txid.value, reply.code,
-                static_cast<std::uint32_t>(reply.data.size()), flags},
-               reply.data, record);
+  write_answer(head, reply.data, record);
   bytes_ += record.size();
   while (clients_.size() > kClientsMax || bytes_ > kAnswerBytesMax) forget_oldest();
 }
@@ -224,7 +225,7 @@ ClientTable::Frozen ClientTable::freeze() {
   auto rings = std::make_shared<std::vector<std::shared_ptr<const Ring>>>();
   if (floor_.value > 0) {
     Ring floor{.last = 1};
-    write_record({.client = {}, .txid = floor_.value}, {}, floor.records.emplace_back());
+    write_answer({.client = {}, .txid = floor_.value}, {}, floor.records.emplace_back());
     rings->push_back(std::make_shared<Ring>(std::move(floor)));
   }
   std::vector<std::pair<Uuid, Client*>> in_order;
@@ -258,10 +259,12 @@ void ClientTable::load(ImageSource& source) {
   for (const ImageSource::Section& section : source.sections())
     if (section.info.id == kSectionId) loader_.consume(source, section, key_of);
   large_.load(source);
+  keys_.load(source);
 }
 
 Result<void> ClientTable::finish_load() {
   TRY(large_.finish_load());
+  TRY(keys_.finish_load());
   PersistentMap<AnswerKey, Bytes> answers;
   TRY(loader_.finish(answers));
   for (const auto& [key, record] : answers) {
@@ -284,6 +287,7 @@ Result<void> ClientTable::finish_load() {
 void ClientTable::reset() {
   loader_ = {};
   large_.reset();
+  keys_.reset();
   clients_.clear();
   by_age_.clear();
   bytes_ = 0;

@@ -14,7 +14,9 @@
 #include <string>
 #include <vector>
 
+#include "library/state/answer_record.h"
 #include "library/state/by_client.h"
+#include "library/state/idempotency_keys.h"
 #include "varve/engine.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -87,13 +89,20 @@ class ClientTable {
 
   // What the submitter hears without the state machine; nullopt: the transaction is its client's
   // next one, and takes effect.
-  std::optional<Result<Committed>> answer(const SubmissionId& id) const;
+  std::optional<Result<Committed>> answer(const SubmissionId& id, RequestDigest digest = {}) const;
 
+  // What feature version 6 adds to an answer. Before that version all of it is 0.
+  struct Request {
+    RequestDigest digest{};
+    std::uint64_t wall_us = 0;
+  };
   // The transaction has taken effect. Precondition: answer() gave nothing, and no txid was noted
   // that is as high.
-  void note(const SubmissionId& id, TxId txid, const Reply& reply);
-  // An operator has taken it out of the log: the number is used up all the same.
-  void note_skipped(const SubmissionId& id, TxId txid);
+  void note(const SubmissionId& id, TxId txid, const Reply& reply, Request request);
+  // A record has skipped it: the number is used up all the same.
+  void note_skipped(const SubmissionId& id, TxId txid, const std::string& reason, Request request);
+  // For each transaction. Forgets a few keys whose time is over.
+  void expire_keys(std::uint64_t wall_us);
 
   // Of the client's last transaction that took effect; 0: the client is not known.
   std::uint64_t last_number(Uuid client) const;
@@ -104,6 +113,8 @@ class ClientTable {
   Frozen freeze();
   // As a section of an image; none when there is nothing to save.
   static void save(const Frozen& frozen, ImageSink& sink);
+  IdempotencyKeys& keys() { return keys_; }
+  const IdempotencyKeys& keys() const { return keys_; }
   LargeReplies& large_replies() { return large_; }
 
   // As StateMachine's.
@@ -119,13 +130,15 @@ class ClientTable {
     std::list<Uuid>::iterator age;
   };
 
-  void put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply);
+  void put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply,
+           Request request);
   std::string& place_of(Ring& ring, std::uint64_t number);
   void forget(const std::string& record);
   void forget_oldest();
 
   MapLoader<AnswerKey> loader_;              // between load() and finish_load()
   LargeReplies large_;
+  IdempotencyKeys keys_;
   ByClient<Client> clients_;
   std::list<Uuid> by_age_;  // the oldest first
   std::uint64_t bytes_ = 0;

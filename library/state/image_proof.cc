@@ -40,24 +40,22 @@ struct PartSample {
 // Each part of a view is read at least twice, on any threads and in any order.
 class PartSamples {
  public:
-  PartSamples(std::size_t parts, std::shared_ptr<Suspicions> suspicions)
-      : suspicions_(std::move(suspicions)), part_bytes_((kSampleBytes / parts) + 1) {}
+  explicit PartSamples(std::size_t parts) : part_bytes_((kSampleBytes / parts) + 1) {}
 
   PartSample begin() const { return {.room_bytes = part_bytes_}; }
 
   void compare(std::size_t part, const PartSample& sample) {
     constexpr const char* kText =
-        "the records of a view have changed since freeze(), so an image may not have the state of "
+        "the records of a view have changed since freeze(), so the image would not have the state "
+        "of "
         "its txid; let save() read only the view, and let the view share nothing that apply() "
         "changes";
     const std::scoped_lock lock(mutex_);
-    if (first_sums_.emplace(part, sample.sum).first->second == sample.sum) return;
-    suspicions_->report(Suspicion::kChangedView, kText);
-    if (suspicions_->stops()) throw std::runtime_error(kText);
+    if (first_sums_.emplace(part, sample.sum).first->second != sample.sum)
+      throw std::runtime_error(kText);
   }
 
  private:
-  const std::shared_ptr<Suspicions> suspicions_;
   const std::size_t part_bytes_;
   std::mutex mutex_;
   std::map<std::size_t, std::uint64_t> first_sums_;  // under mutex_
@@ -119,20 +117,18 @@ std::string checksum_prefix(std::uint64_t build) {
 
 }  // namespace
 
-SampledView freeze_with_samples(StateMachine& machine,
-                                const std::shared_ptr<Suspicions>& suspicions) {
+SampledView freeze_with_samples(StateMachine& machine, bool takes_samples) {
   const std::shared_ptr<const StateView> view = machine.freeze_for_image();
   const auto plan = std::make_shared<SectionPlan>();
   try {
-    if (suspicions != nullptr && machine.image_check() == ImageCheck::kRecords)
-      machine.save(view, *plan);
+    if (takes_samples && machine.image_check() == ImageCheck::kRecords) machine.save(view, *plan);
   } catch (const std::exception&) {
     plan->parts().clear();  // the checkpoint meets the same exception, and reports it
   }
   SampledView frozen;
   std::shared_ptr<PartSamples> samples;
   if (!plan->parts().empty()) {
-    samples = std::make_shared<PartSamples>(plan->parts().size(), suspicions);
+    samples = std::make_shared<PartSamples>(plan->parts().size());
     frozen.take_samples = [view, plan, samples] { read_samples(*plan, *samples); };
   }
   frozen.declare = [&machine, view, samples](ImageSink& sink) {

@@ -5,15 +5,13 @@
 // load.
 //
 // Threads: the event loop's. Only workers call the producers.
-// Errors:  changed records are a suspicion. If that stops, a producer throws, so the checkpoint
-// fails.
+// Errors:  at changed records a producer throws, so the checkpoint fails.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 
-#include "library/state/suspicions.h"
 #include "varve/error.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
@@ -28,9 +26,7 @@ struct SampledView {
   std::function<void(ImageSink&)> declare;
 };
 
-// Freezes the machine. Without `suspicions` there are no samples.
-SampledView freeze_with_samples(StateMachine& machine,
-                                const std::shared_ptr<Suspicions>& suspicions);
+SampledView freeze_with_samples(StateMachine& machine, bool takes_samples);
 // The returned function adds an empty section with the id 0, whose name holds `build` and the sum
 // of the machine's current checksums. `build` is that of this process; with 0 (unknown) no section
 // is added.

@@ -12,10 +12,17 @@
 #include "library/records/residue_scope.h"
 #include "library/state/apply_scope.h"
 #include "library/state/image_proof.h"
-#include "library/state/map_names.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
+namespace {
+
+// With this code a start tries no older image.
+Error as_refusal(const Error& error) {
+  return error.with_code(ErrorCode::kRefused);
+}
+
+}  // namespace
 
 void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journal& journal,
                      TxId skip) {
@@ -23,12 +30,8 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
   options_ = options;
   skip_ = skip;
   program_.set_build(options.build);
-  program_.suspicions()->set_stops(options.stops_on_suspicion);
-  if (checks_ == nullptr) {
-    checks_ = std::make_unique<WorkerChecks>(seams, machine_, program_.suspicions());
-    if (auto* binding = dynamic_cast<SuspectingMachine*>(&machine_))
-      binding->suspicions = program_.suspicions();
-  }
+  if (!seams_) seams_.emplace(seams);
+  if (sampler_ == nullptr) sampler_ = std::make_unique<ViewSampler>(seams, machine_);
   maps_ = dynamic_cast<RecordMaps*>(&machine_);
   if (maps_ != nullptr && upkeep_ == nullptr)
     upkeep_ = std::make_unique<MapUpkeep>(seams, *maps_, [this] { return is_good(); });
@@ -36,8 +39,7 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
 }
 
 void LiveState::close() {
-  if (checks_ != nullptr) checks_->log_suspicions();
-  checks_ = nullptr;
+  sampler_ = nullptr;
   upkeep_ = nullptr;
   set_owned(false);
 }
@@ -52,51 +54,13 @@ void LiveState::set_loading(bool is_loading) {
   std::atomic_ref(detail::MachineHooks::of(machine_).is_loading).store(is_loading);
 }
 
-// Earlier releases have started such a program, and its log may be the only copy of its state.
-Result<void> LiveState::check_map_names(const Journal& journal) {
-  std::string defect = defect_of_map_names(machine_);
-  if (!defect.empty() && applied_.value == 0 && journal.status().last.value == 0)
-    return fail(ErrorCode::kInvalidArgument, defect);
-  if (defect.empty()) defect = clash_of_map_names(machine_);
-  if (defect.empty()) return ok();
-  program_.suspicions()->report(Suspicion::kMapName, defect);
-  checks_->log_suspicions();
-  return ok();
-}
-
-void LiveState::report_wrong_page() const {
-  if (maps_ == nullptr) return;
-  if (std::string text = detail::MapSet::of(*maps_).take_wrong_page(); !text.empty()) [[unlikely]]
-    program_.suspicions()->report(Suspicion::kWrongPage, std::move(text));
-}
-
-// Stored logs must replay as they did, so a slip keeps its result (R123).
-std::optional<ApplyFailure> LiveState::report_slips(TxId txid) {
-  report_wrong_page();
-  if (maps_ == nullptr || !detail::MapSet::of(*maps_).has_slips()) [[likely]]
-    return std::nullopt;
-  const std::vector<detail::MapSet::Slip> slips = detail::MapSet::of(*maps_).take_slips();
-  if (options_.stops_on_suspicion)
-    return ApplyFailure{txid, slips.front().text, ApplyFailure::Cause::kSuspected};
-  for (const auto& [kind, text] : slips)
-    program_.suspicions()->report(
-        static_cast<Suspicion>(static_cast<int>(Suspicion::kMapSlip) + static_cast<int>(kind)),
-        txid.value == 0 ? text : fmt::format("at transaction {}, {}", txid.value, text));
-  return std::nullopt;
-}
-
-Result<void> LiveState::report_slips_of_start() {
-  const std::optional<ApplyFailure> failure = report_slips(TxId());
-  return failure ? fail(ErrorCode::kRefused, failure->thrown) : ok();
-}
-
 std::optional<detail::MapUsage> LiveState::map_usage() const {
   return maps_ == nullptr ? std::nullopt : std::optional(detail::MapSet::of(*maps_).usage());
 }
 
 Status::Memory LiveState::memory() const {
   Status::Memory memory{.allocator_bytes = detail::mapped_bytes_of_maps()};
-  if (maps_ == nullptr || !is_good()) return memory;
+  if (maps_ == nullptr || !loaded_ || (failure_ && !failure_->is_undone)) return memory;
   for (const detail::RecordTable* map : detail::MapSet::of(*maps_).maps()) {
     const detail::MapUsage usage = map->usage();
     memory.maps.push_back({map->name(), usage.records, usage.record_bytes});
@@ -105,14 +69,9 @@ Status::Memory LiveState::memory() const {
   return memory;
 }
 
-std::vector<std::string> LiveState::suspicions() const {
-  report_wrong_page();
-  if (checks_ != nullptr) checks_->log_suspicions();
-  return program_.suspicions()->all();
-}
-
 void LiveState::forget() {
   loaded_ = false;
+  awaits_own_skips_ = false;
   failure_.reset();
   on_change_();
 }
@@ -125,7 +84,9 @@ void LiveState::begin_at(LogPosition position) {
   position_ = position;
   applied_ = position.txid;
   changed_at_ = position.txid;
-  known_skip_ = TxId{};
+  next_skip_ = TxId{};
+  dissent_.reset();
+  checksums_.begin_at(position.txid);
   growth_ = LogGrowth(position.txid);
   notes_.begin_at(position.txid);
   on_change_();
@@ -152,7 +113,7 @@ Result<void> LiveState::finish_load() {
   TRY(finished);
   TRY(program_.finish_load());
   program_.residue().settle();
-  TRY(report_slips_of_start());
+  if (maps_ != nullptr) TRY(detail::MapSet::of(*maps_).check_constructor().map_error(as_refusal));
   return check_loaded(machine_, image_checksums_);
 }
 
@@ -166,15 +127,15 @@ Result<void> LiveState::reset() {
   clients_.reset();
   program_.reset();
   reset_state_of(machine_);
-  return report_slips_of_start();
+  return maps_ == nullptr ? ok() : detail::MapSet::of(*maps_).check_constructor();
 }
 
 void LiveState::stop_as_outdated(TxId txid, std::string why) {
   failure_ = ApplyFailure{txid, std::move(why), ApplyFailure::Cause::kOutdated};
 }
 
-// Before the user's code gets a transaction. False: it must not.
-bool LiveState::enter(const TransactionCursor& transaction) {
+// Runs the program's code for a transaction. False: see failure().
+bool LiveState::run(const TransactionCursor& transaction, const std::function<void()>& function) {
   const TxId txid = transaction.txid();
   if (notes_.kills(txid)) [[unlikely]] {
     failure_ = ApplyFailure{txid,
@@ -186,20 +147,45 @@ bool LiveState::enter(const TransactionCursor& transaction) {
   }
   notes_.enter(txid);
   detail::MachineHooks& hooks = detail::MachineHooks::of(machine_);
+  const std::uint64_t wall_us_before = std::exchange(hooks.wall_us, transaction.wall_us());
   hooks.txid = txid;
-  hooks.wall_us = transaction.wall_us();
-  return true;
+  hooks.submitter = transaction.submitter();
+  hooks.has_undone = false;
+  try {
+    const ApplyScope applying(machine_, txid);
+    const ResidueScope residue(program_.residue().in_apply());
+    function();
+    changed_at_ = txid;
+    program_.facts().count_input(transaction, false);
+  } catch (...) {
+    failure_ = failure_of_apply(txid);
+    failure_->is_undone = hooks.has_undone && failure_->cause == ApplyFailure::Cause::kThrew;
+    failure_->epoch = transaction.epoch();
+    if (seams_) failure_->at = seams_->clock.now();
+    hooks.wall_us = wall_us_before;
+  }
+  hooks.submitter = {};
+  notes_.leave();
+  return !failure_;
+}
+
+ClientTable::Request LiveState::request_of(const TransactionCursor& transaction) const {
+  if (program_.facts().has_old_rules()) return {};
+  return {digest_of_request(transaction.bytes()), transaction.wall_us()};
 }
 
 std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& transaction) {
   const TxId txid = transaction.txid();
   CHECK(is_good() && !unlogged_ && applied_ < txid, applied_.value, txid.value);
   const std::optional<SubmissionId>& id = transaction.id();
-  changed_at_ = txid;
   applied_bytes_ += transaction_space(transaction.bytes().size());
+  if (const Skip* const known = known_skip_of(txid)) {
+    skip(transaction, *known);
+    return fail(refusal_of_skipped(txid, known->reason));
+  }
   if (id) {
     if (auto answer = clients_.answer(*id)) {
-      applied_ = txid;
+      applied_ = changed_at_ = txid;
       return answer;
     }
   }
@@ -208,47 +194,57 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
     stop_as_outdated(txid, *std::move(why));
     return std::nullopt;
   }
-  if (!enter(transaction)) return std::nullopt;
-  const ApplyScope applying(machine_, txid);
+  if (program_.follows_another_build() && !is_fit_to_apply(txid, bytes)) [[unlikely]]
+    return std::nullopt;
   Committed done{txid, {}};
-  const ResidueScope residue(program_.residue().in_apply());
-  if (program_.follows_another_build() && !options_.accepts_changed_replay) [[unlikely]]
-    apply_if_valid(txid, bytes, done.reply);
-  else
-    failure_ = try_apply(machine_, txid, bytes, done.reply);
-  notes_.leave();
-  if (!failure_) failure_ = report_slips(txid);
-  if (failure_) return std::nullopt;
+  const auto call = [&] { done.reply = machine_.apply(txid, bytes); };
+  if (!run(transaction, std::cref(call))) return std::nullopt;
   notes_.count(txid, done.reply);
-  if (id) clients_.note(*id, txid, done.reply);
+  program_.facts().count_reply(txid, done.reply);
+  clients_.expire_keys(transaction.wall_us());
+  if (id) clients_.note(*id, txid, done.reply, request_of(transaction));
   applied_ = txid;
   return done;
 }
 
 // Protocol R101. A build may have learnt to refuse a poison transaction. An operator can still skip
 // that one, if apply() fails at it.
-void LiveState::apply_if_valid(TxId txid, Bytes transaction, Reply& reply) {
-  std::optional<std::string> why;
-  if (options_.stops_on_suspicion)
-    why = why_invalid(machine_, transaction);
-  else if (checks_ != nullptr)
-    checks_->validate_later(txid, transaction);
-  if (!why || txid == skip_) failure_ = try_apply(machine_, txid, transaction, reply);
-  if (!why || failure_) return;
-  stop_as_outdated(txid, fmt::format("another build has written it, and validate() refuses it: {}; "
-                                     "use that build or a newer one; if only validate() has become "
-                                     "stricter, start once with Options::accept_changed_replay",
-                                     confidential(*why)));
+bool LiveState::is_fit_to_apply(TxId txid, Bytes transaction) {
+  if (options_.accepts_changed_replay) return true;
+  const std::optional<std::string> why = why_invalid(machine_, transaction);
+  if (!why || txid == skip_) return true;
+  stop_as_outdated(txid,
+                   fmt::format("another build has written it; use that build or a newer one; "
+                               "if only validate() has become stricter, or reads the state or "
+                               "the clock, start once with Options::accept_changed_replay; "
+                               "validate() refuses it: {}",
+                               confidential(*why)));
+  return false;
 }
 
 bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   const TxId txid = record.txid();
   CHECK(is_good() && kind != FrameKind::kData, txid.value);
+  // An image of 0.8.0 lacks the time of its last transaction, and this is the nearest.
+  if (std::uint64_t& time = detail::MachineHooks::of(machine_).wall_us;
+      time == 0 && program_.has_transactions())
+    time = record.wall_us();
+  if (kind == FrameKind::kSkip) {
+    later_.pass({decode_skip(record.bytes()).value_or(Skip()), txid});
+    return true;
+  }
+  if (const Skip* const known = known_skip_of(txid)) {
+    skip(record, *known);
+    return true;
+  }
   if (kind == FrameKind::kSegmentStart) {
-    if (auto why = program_.take(decode_segment_start(record.bytes()).value_or(SegmentStart()))) {
+    const SegmentStart start = decode_segment_start(record.bytes()).value_or(SegmentStart());
+    if (auto why = program_.take(start)) {
       failure_ = ApplyFailure{txid, *std::move(why), ApplyFailure::Cause::kMisreads};
       return false;
     }
+    if (txid == TxId{1} && level_of(start.configuration) >= kChecksumLevel)
+      program_.facts().begin_new_rules();
   } else if (kind == FrameKind::kCheckpointMark) {
     program_.residue().take(decode_checkpoint_mark(record.bytes()).value_or(CheckpointMark()));
     notes_.count_from(txid);
@@ -258,28 +254,21 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     program_.residue().settle();
   }
   if (kind == FrameKind::kExpiry) return apply_expiry(record);
-  if (kind != FrameKind::kProgramVersion) return true;
+  if (kind == FrameKind::kChecksums) return apply_checksums(record);
+  return kind != FrameKind::kProgramVersion || apply_version(record);
+}
+
+bool LiveState::apply_version(const TransactionCursor& record) {
   const Result<ProgramVersion> version = decode_program_version(record.bytes());
   std::optional<std::string> why =
       version ? program_.objection_to(*version) : version.error().text();
   if (why) {
-    stop_as_outdated(txid, *std::move(why));
+    stop_as_outdated(record.txid(), *std::move(why));
     return false;
   }
-  if (!enter(record)) return false;
-  const ResidueScope residue(program_.residue().in_apply());
-  const ApplyScope applying(machine_, txid);
-  changed_at_ = txid;
-  try {
-    program_.take(*version);
-    if (maps_ != nullptr) detail::MapSet::of(*maps_).reclaim();
-  } catch (...) {
-    failure_ = failure_of_apply(txid);
-  }
-  notes_.leave();
-  if (!failure_) failure_ = report_slips(txid);
-  if (is_good() && version->before > 0) upgraded_at_ = txid;
-  return is_good();
+  if (!run(record, [&] { program_.take(*version); })) return false;
+  if (version->before > 0) upgraded_at_ = record.txid();
+  return true;
 }
 
 bool LiveState::apply_expiry(const TransactionCursor& record) {
@@ -295,45 +284,60 @@ bool LiveState::apply_expiry(const TransactionCursor& record) {
                   expiry->set));
     return false;
   }
-  if (!enter(record)) return false;
-  const ResidueScope residue(program_.residue().in_apply());
-  const ApplyScope applying(machine_, record.txid());
-  changed_at_ = record.txid();
-  for (const Expiry::Due& due : expiry->timers) {
-    try {
-      set->expire(due, false);
-    } catch (...) {
-      failure_ = failure_of_apply(record.txid());
-      failure_->thrown +=
-          fmt::format(" (at the expiry of {:?} in {})", due.key.substr(0, 100), expiry->set);
-      break;
-    }
-  }
-  notes_.leave();
-  if (!failure_) failure_ = report_slips(record.txid());
-  return is_good();
+  const Expiry::Due* last = nullptr;
+  const bool has_expired = run(record, [&] {
+    for (const Expiry::Due& due : expiry->timers) set->expire(*(last = &due), false);
+  });
+  if (has_expired || last == nullptr) return has_expired;
+  failure_->thrown +=
+      fmt::format(" (at the expiry of {:?} in {})", last->key.substr(0, 100), expiry->set);
+  // 0.5.0 wrote several timers into one record, and only the last of those is undone.
+  failure_->is_undone = failure_->is_undone && expiry->timers.size() == 1;
+  return false;
 }
 
-void LiveState::skip(const TransactionCursor& transaction) {
-  if (transaction.kind() == FrameKind::kExpiry) {
-    const ApplyScope removing(machine_, transaction.txid());
-    const Expiry expiry = decode_expiry(transaction.bytes()).value_or(Expiry());
-    if (detail::TimerSet* set = detail::TimerSet::find(machine_, expiry.set))
-      for (const Expiry::Due& due : expiry.timers) set->expire(due, true);
+// Protocol R156. Another build is at fault when it differs, and so is a start. Later, either this
+// replica or its leader may have a corrupt memory, so the state stays for the next vote (R42).
+bool LiveState::apply_checksums(const TransactionCursor& record) {
+  const TxId txid = record.txid();
+  const Checksums logged = decode_checksums(record.bytes()).value_or(Checksums());
+  if (program_.facts().has_old_rules()) {
+    program_.facts().begin_new_rules();
+    changed_at_ = txid;
   }
-  changed_at_ = transaction.txid();
-  const std::optional<SubmissionId>& id = transaction.id();
-  if (id && !clients_.answer(*id)) clients_.note_skipped(*id, transaction.txid());
+  // The commands of history have no open(), and show whatever their program makes of the log.
+  const bool counts = seams_ && txid >= later_.overridden_at();
+  const std::string parts = counts ? checksums_.compare(logged) : "";
+  const ApplyFailure change{txid, parts, ApplyFailure::Cause::kChanged};
+  const bool is_dissent = !parts.empty() && !options_.accepts_changed_replay;
+  if (is_dissent && (is_starting_ || logged.build != program_.build())) {
+    failure_ = change;
+    notes_.forget_own_state();
+    return false;
+  }
+  if (!parts.empty() && !checksums_.must_override())
+    seams_->log(is_dissent ? LogLevel::kError : LogLevel::kWarning,
+                fmt::format("at transaction {} this state differs from the leader's, in {}: {}",
+                            txid.value, parts,
+                            is_dissent ? "the next checkpoint compares all replicas"
+                                       : "accept_changed_replay lets it pass; remove that option"));
+  dissent_.reset();
+  if (is_dissent)
+    dissent_.emplace(ErrorCode::kRefused,
+                     fmt::format("its state differs from the leader's, in {}: apply() depends on "
+                                 "more than the transactions, or a memory is corrupt; `varve ha "
+                                 "checkpoint` lets the replicas vote",
+                                 parts));
+  checksums_.pass(logged, !parts.empty());
+  return true;
 }
 
 void LiveState::end_frame(LogPosition position) {
   CHECK(is_good() && applied_ <= position.txid, applied_.value, position.txid.value);
   position_ = position;
   applied_ = position.txid;
-  if (std::optional<std::string> parts =
-          notes_.pass(position, program_, position.txid >= known_skip_))
+  if (std::optional<std::string> parts = notes_.pass(position, program_, is_past_skips()))
     failure_ = ApplyFailure{position.txid, *std::move(parts), ApplyFailure::Cause::kChanged};
-  if (checks_ != nullptr) checks_->log_suspicions();
   if (upkeep_ != nullptr) upkeep_->on_change();
   on_change_();
 }
@@ -341,16 +345,18 @@ void LiveState::end_frame(LogPosition position) {
 std::function<void(ImageSink&)> LiveState::freeze() {
   notes_.count_from(applied_);
   growth_.mark(applied_);
-  return [machine = checks_ != nullptr ? checks_->freeze()
-                                       : freeze_with_samples(machine_, nullptr).declare,
-          clients = clients_.freeze(), large = clients_.large_replies().freeze(),
-          program = program_.freeze(), checksums = freeze_checksums(machine_, options_.build),
+  return [machine = sampler_ != nullptr ? sampler_->freeze()
+                                        : freeze_with_samples(machine_, false).declare,
+          keys = clients_.keys().freeze(), clients = clients_.freeze(),
+          large = clients_.large_replies().freeze(), program = program_.freeze(),
+          checksums = freeze_checksums(machine_, options_.build),
           clears = program_.residue().clears()](ImageSink& image) {
     FreeSectionIds sink(image);
     machine(sink);
     sink.begin_own_sections();
     ClientTable::save(clients, sink);
     LargeReplies::save(large, sink);
+    IdempotencyKeys::save(keys, sink);
     program(sink);
     checksums(sink);
     ResidueRule::save(clears, sink);

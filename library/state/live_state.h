@@ -2,14 +2,15 @@
 // both: what a replica keeps from one role to the next.
 //
 // Threads:   the event loop's.
-// Errors:    when apply() throws nobody knows what the exception left of the state. failure() says
-//            where; nothing may be applied or frozen any more until another state is loaded. The
-//            same holds when the program is outdated.
-// Invariant: position().txid <= applied(); the two differ only while a frame is being applied.
+// Errors:    when apply() throws, failure() says where, and nothing more may be applied. A state
+//            that has undone the transaction goes on when a record skips it. Any other must be
+//            loaded anew. The same holds when the program is outdated.
+// Invariant: position().txid <= applied(); the two differ only while a frame is applied in part.
 #pragma once
 
 #include <kj/common.h>
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -24,9 +25,11 @@
 #include "library/state/apply_notes.h"
 #include "library/state/client_table.h"
 #include "library/state/image_gate.h"
+#include "library/state/later_records.h"
+#include "library/state/logged_checksums.h"
 #include "library/state/map_upkeep.h"
 #include "library/state/program_state.h"
-#include "library/state/worker_checks.h"
+#include "library/state/view_sampler.h"
 #include "varve/state_machine.h"
 #include "varve/types.h"
 
@@ -48,17 +51,21 @@ class LiveState {
 
   // Before the first load. `skip`: Options::skip_transaction. Further calls keep the notes.
   void open(Seams seams, const ApplyNotesOptions& options, const Journal& journal, TxId skip);
-  // After a start has read the log. Only a new journal refuses a name that no image can hold.
-  Result<void> check_map_names(const Journal& journal);
+  // The start has read the log. From now on this build's own checksums do not stop the state.
+  void end_start() { is_starting_ = false; }
   // The process stops: nothing is applied any more.
   // If has_running_checks(), wait for end_checks() first.
   void close();
-  bool has_running_checks() const { return checks_ != nullptr && checks_->is_busy(); }
-  Task<void> end_checks() { return checks_->close(); }
+  bool has_running_checks() const { return sampler_ != nullptr && sampler_->is_busy(); }
+  Task<void> end_checks() { return sampler_->close(); }
 
   StateMachine& machine() const { return machine_; }
   // The machine has the state of the log at position().
   bool is_good() const { return loaded_ && !failure_; }
+  // A view may show the machine: it has the state of the log at applied().
+  bool is_readable() const {
+    return loaded_ && !awaits_own_skips_ && (!failure_ || failure_->is_undone);
+  }
   // Before the first begin_at(), and from forget() to the next one.
   bool is_forgotten() const { return !loaded_; }
   const std::optional<ApplyFailure>& failure() const { return failure_; }
@@ -74,12 +81,40 @@ class LiveState {
   // It changes when the state is made anew, which may then differ at the same transaction.
   std::uint64_t generation() const { return generation_; }
 
-  // The last record that skips a transaction and was known when the state was loaded. The state is
-  // without the transactions that the records up to this one skip.
-  TxId known_skip() const { return known_skip_; }
-  void set_known_skip(TxId record) { known_skip_ = record; }
-  // The newest record that has raised the program's version here. 0: all were in an image.
+  // The newest record after which an image spares later starts some trouble: it has raised the
+  // program's version here, or an operator has skipped a transaction. 0: all were in an image.
+  TxId wants_image_after() const { return std::max(upgraded_at_, operator_skip_); }
   TxId upgraded_at() const { return upgraded_at_; }
+
+  // --- Skipped transactions (protocol R49, R152 to R155) ---
+
+  // For each frame that a standby or a start reads, before it is applied. It may end a failure().
+  // False: a record skips a transaction that the state has, so the state must be loaded anew.
+  bool foresee(const FrameView& frame);
+  const SkippedTransactions& skips() const { return later_.skips(); }
+  // The failure is undone, and its leader may still skip it, or may have done so unseen.
+  bool may_get_past_failure() const;
+  // The same, and this replica has logged the transaction, and has told nobody of it.
+  bool may_skip_failure() const;
+  // This replica has won the whole log, which has no record for the failure.
+  void end_search_for_skip();
+  // The record for the failure.
+  Skip skip_of_failure(bool is_automatic) const;
+  // A leader goes on after its own failure, before the record is committed. nullopt: it must not.
+  // The state is not readable until confirm_own_skips(). If a record fails, call forget().
+  std::optional<Skip> skip_own_failure(const TransactionCursor& transaction);
+  void confirm_own_skips(TxId last_record);
+  // No image may come from between a skipped transaction and its record.
+  bool is_past_skips() const { return !awaits_own_skips_ && position_.txid >= last_skip_; }
+  const Status::Skips& own_skips() const { return own_skips_; }
+  void count_own_skip(const Skip& skip);
+  // For `varve ha status`, for an hour after the last one.
+  std::optional<std::string> warning_of_skips() const;
+  ApplyNotes& notes() { return notes_; }
+
+  const LoggedChecksums& checksums() const { return checksums_; }
+  // Why the state differs from that of a leader of the same build. A vote decides which is right.
+  const std::optional<Error>& dissent() const { return dissent_; }
 
   // The log does not have the frame at position(). That is final: nothing is applied any more.
   const std::optional<Unlogged>& unlogged() const { return unlogged_; }
@@ -106,19 +141,17 @@ class LiveState {
   const ClientTable& clients() const { return clients_; }
   ProgramState& program() { return program_; }
   const ProgramState& program() const { return program_; }
-  // Logs the new ones too.
-  std::vector<std::string> suspicions() const;
   // The transaction that is still to be applied, and in which an earlier process has ended; 0:
   // none.
   TxId suspect() const { return notes_.died_at() > applied_ ? notes_.died_at() : TxId{0}; }
 
   // What the submitter hears; nullopt: see failure(). Precondition: is_good(), and the transaction,
-  // at which the cursor stands, follows applied().
+  // at which the cursor stands, follows applied(). It obeys the skips that it has foreseen.
   std::optional<Result<Committed>> apply(const TransactionCursor& transaction);
   // The same for the record of a control frame. False: see failure().
   bool apply_record(FrameKind kind, const TransactionCursor& record);
   // A record in the log says that no replica applies it.
-  void skip(const TransactionCursor& transaction);
+  void skip(const TransactionCursor& transaction, const Skip& skip);
   // All of the frame that ends at `position` was applied, or it has nothing to apply. It may
   // find a failure().
   void end_frame(LogPosition position);
@@ -130,19 +163,23 @@ class LiveState {
   static void nothing() {}
   void set_owned(bool is_owned);
   void set_loading(bool is_loading);
-  std::optional<ApplyFailure> report_slips(TxId txid);
-  Result<void> report_slips_of_start();
-  void report_wrong_page() const;
   void stop_as_outdated(TxId txid, std::string why);
-  bool enter(const TransactionCursor& transaction);
+  const Skip* known_skip_of(TxId txid);
+  ClientTable::Request request_of(const TransactionCursor& transaction) const;
+  bool run(const TransactionCursor& transaction, const std::function<void()>& function);
+  bool is_fit_to_apply(TxId txid, Bytes transaction);
+  bool apply_version(const TransactionCursor& record);
   bool apply_expiry(const TransactionCursor& record);
-  void apply_if_valid(TxId txid, Bytes transaction, Reply& reply);
+  bool apply_checksums(const TransactionCursor& record);
 
   StateMachine& machine_;
   RecordMaps* maps_ = nullptr;  // the machine, if it is a RecordState; set by open()
   ClientTable clients_;
   ProgramState program_;
   ApplyNotes notes_;
+  LoggedChecksums checksums_{program_};
+  LaterRecords later_;
+  std::optional<Seams> seams_;  // set by open()
   ApplyCost cost_;
   LogGrowth growth_;
   std::optional<ImageGate> image_;  // between load() and finish_load()
@@ -158,10 +195,17 @@ class LiveState {
   TxId applied_;
   TxId changed_at_;
   std::uint64_t applied_bytes_ = 0;
-  TxId known_skip_;
+  TxId next_skip_;      // no transaction between applied_ and this one is known to be skipped
+  TxId last_skip_;      // the newest record of a skip
+  TxId operator_skip_;  // the same, of an operator
+  bool awaits_own_skips_ = false;
+  Status::Skips own_skips_;
+  std::chrono::nanoseconds skipped_at_{0};
+  bool is_starting_ = true;
+  std::optional<Error> dissent_;
   TxId upgraded_at_;
   std::uint64_t generation_ = 0;
-  std::unique_ptr<WorkerChecks> checks_;  // between open() and close()
+  std::unique_ptr<ViewSampler> sampler_;  // between open() and close()
   std::unique_ptr<MapUpkeep> upkeep_;     // the same, if there are maps
 };
 

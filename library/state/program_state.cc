@@ -1,10 +1,12 @@
 #include "library/state/program_state.h"
 
 #include <fmt/format.h>
+#include <kj/common.h>
 
 #include <algorithm>
 #include <atomic>
 #include <exception>
+#include <stdexcept>
 #include <utility>
 
 #include "base/bytes.h"
@@ -81,17 +83,12 @@ std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transa
 
 std::optional<std::string> ProgramState::why_misread(const SchemaInfo& stored,
                                                      const std::vector<TypeInBoth>& types) const {
-  std::string moved_name;
-  const std::optional<std::string> change = change_of_meaning(
-      stored.compiled, own_->info.compiled, types, suspicions_->stops() ? nullptr : &moved_name);
-  if (!moved_name.empty() && !change)
-    suspicions_->report(
-        Suspicion::kMovedName,
-        moved_name + "; stored values keep their ordinal, so they now have another name");
+  const std::optional<std::string> change =
+      change_of_meaning(stored.compiled, own_->info.compiled, types);
   if (!change) return std::nullopt;
   return fmt::format(
-      "this program would misread the stored data: {}; take that change back, and add a new field "
-      "instead",
+      "this program would misread the stored data: {}; take that change back, and add a field "
+      "or an enumerant with a new name and a new ordinal instead",
       *change);
 }
 
@@ -112,6 +109,7 @@ void ProgramState::reset() {
     own_ = std::make_shared<const ShapedSchema>(std::move(own));
   records_ = dynamic_cast<const RecordMaps*>(&machine_);
   residue_.reset(machine_, own_->info);
+  facts_.reset();
   met_ = {};
   writer_build_ = 0;
   has_transactions_ = false;
@@ -124,6 +122,7 @@ Result<void> ProgramState::load(ImageSource& source, const SchemaInfo& written) 
   reset();
   has_transactions_ = true;
   residue_.load(source);
+  TRY(facts_.load(source));
   // meet() asks the machine for its sections, and a failed load may have left it in any state.
   if (!written.compiled.empty() && !is_same_schema(written, own_->info)) reset_state_of(machine_);
   if (const std::optional<std::string> why = meet(written))
@@ -148,6 +147,7 @@ Result<void> ProgramState::load(ImageSource& source, const SchemaInfo& written) 
 }
 
 Result<void> ProgramState::finish_load() {
+  facts_.finish_load();
   if (!loaded_) return ok();
   ASSIGN_OR_RETURN(const SegmentStart start, decode_segment_start(as_bytes(*loaded_)));
   loaded_.reset();
@@ -157,11 +157,12 @@ Result<void> ProgramState::finish_load() {
 }
 
 std::function<void(ImageSink&)> ProgramState::freeze() const {
-  if (own_is_in_force() && version() == 1) return [](ImageSink&) {};
+  if (own_is_in_force() && version() == 1) return facts_.freeze();
   const SchemaInfo schema = own_is_in_force() ? SchemaInfo() : in_force_->info;
   const std::string record =
       encode(SegmentStart{schema.compiled, schema.transaction_type, schema.name, {}});
-  return [record, version = version()](ImageSink& sink) {
+  return [record, version = version(), facts = facts_.freeze()](ImageSink& sink) {
+    facts(sink);
     RecordProducer produce = [record, done = false](RecordBuffer& chunk) mutable {
       if (std::exchange(done, true)) return false;
       std::ranges::copy(as_bytes(record), chunk.add(record.size()).begin());
@@ -217,9 +218,29 @@ std::optional<std::string> ProgramState::meet(const SchemaInfo& stored) {
 void ProgramState::take(const ProgramVersion& record) {
   CHECK(record.version <= versions_.newest, record.version, versions_.newest);
   if (record.before == 0) set_version(std::max(version(), record.version));
-  while (version() < record.version) {
-    set_version(version() + 1);
-    machine_.upgrade(version());
+  const std::uint32_t before = version();
+  const auto upgrade = [&]() -> Reply {
+    try {
+      while (version() < record.version) {
+        set_version(version() + 1);
+        machine_.upgrade(version());
+      }
+      return {};
+    } catch (const Rollback&) {
+      set_version(before);
+      throw std::logic_error("upgrade() has thrown a varve::Rollback");
+    } catch (...) {
+      set_version(before);
+      throw;
+    }
+  };
+  if (records_ == nullptr) {
+    // Such a machine undoes one step at most.
+    KJ_DEFER(if (record.version > before + 1) detail::MachineHooks::of(machine_).has_undone =
+                 false);
+    upgrade();
+  } else {
+    detail::MapSet::of(*records_).transact(upgrade);
   }
 }
 
@@ -259,7 +280,7 @@ void ProgramState::put_in_force(SharedSchema schema) {
   gate_ = own_->shape == nullptr ? nullptr
                                  : std::make_shared<const SubmissionGate>(
                                        own_->shape, own_is_in_force() ? nullptr : in_force_->shape,
-                                       gap_.keeps_unknown_fields, records_ != nullptr, suspicions_);
+                                       gap_.keeps_unknown_fields, records_ != nullptr);
 }
 
 }  // namespace varve

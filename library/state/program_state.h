@@ -23,10 +23,10 @@
 
 #include "editlog/format/control.h"
 #include "library/records/schema_change.h"
+#include "library/state/replay_facts.h"
 #include "library/state/residue_rule.h"
 #include "library/state/shaped_schema.h"
 #include "library/state/submission_gate.h"
-#include "library/state/suspicions.h"
 #include "varve/image.h"
 #include "varve/state_machine.h"
 
@@ -58,7 +58,7 @@ class ProgramState {
   void reset();
   Result<void> load(ImageSource& source, const SchemaInfo& written);
   Result<void> finish_load();
-  // The returned function adds the program's section to an image, with the id 0, if one is needed.
+  // The returned function adds the program's sections to an image, with the id 0.
   std::function<void(ImageSink&)> freeze() const;
 
   // Returns why this program must not apply the next transaction of the log; nullopt: it may. The
@@ -81,8 +81,9 @@ class ProgramState {
   // Puts the schema of a new segment in force, or returns why this program must stop here. A
   // segment without a schema, such as the tools begin, leaves the schema in force unchanged.
   std::optional<std::string> take(const SegmentStart& start);
-  // Raises the version, and calls upgrade() for each step, which may throw. Precondition:
-  // objection_to(record) has returned nullopt.
+  // Raises the version, and calls upgrade() for each step, which may throw. The version then
+  // stays, and a RecordState undoes all steps. Precondition: objection_to(record) has returned
+  // nullopt.
   void take(const ProgramVersion& record);
   // Called when the writer begins a segment with the program's own schema.
   void put_own_schema_in_force() { put_in_force(own_); }
@@ -90,6 +91,7 @@ class ProgramState {
   StateMachine& machine() const { return machine_; }
   const Versions& versions() const { return versions_; }
   std::uint32_t version() const { return machine_.version(); }
+  void note_transaction() { has_transactions_ = true; }
   bool has_transactions() const { return has_transactions_; }
   const ShapedSchema& own() const { return *own_; }
   // The schema in force. This is own() if the log has no schema, or one of the same shape.
@@ -109,7 +111,9 @@ class ProgramState {
   std::uint64_t form_of_checksum(std::string_view part) const;
   // The check that submitted transactions must pass. Null: the program has no schema.
   const std::shared_ptr<const SubmissionGate>& gate() const { return gate_; }
-  const std::shared_ptr<Suspicions>& suspicions() const { return suspicions_; }
+  ReplayFacts& facts() { return facts_; }
+  const ReplayFacts& facts() const { return facts_; }
+  std::uint64_t build() const { return build_; }
   // Returns why this program would misread these types of a stored schema (R103).
   std::optional<std::string> why_misread(const SchemaInfo& stored,
                                          const std::vector<TypeInBoth>& types) const;
@@ -127,7 +131,7 @@ class ProgramState {
   void put_in_force(SharedSchema schema);
 
   StateMachine& machine_;
-  const std::shared_ptr<Suspicions> suspicions_ = std::make_shared<Suspicions>();
+  ReplayFacts facts_{machine_};
   Versions versions_;
   SharedSchema own_ = std::make_shared<ShapedSchema>();
   SharedSchema in_force_ = own_;

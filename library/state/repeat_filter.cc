@@ -10,6 +10,8 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kFramedClientsKept = 1024;
+// The note of a key must go before the table forgets that key.
+constexpr std::chrono::seconds kSweepInterval{1};
 
 void complete_with(const UserCompletion& done, Result<Committed> result) {
   if (result)
@@ -22,19 +24,16 @@ void complete_with(const UserCompletion& done, Result<Committed> result) {
 
 // A transaction that is left out of the frame, and still needs its answer.
 struct RepeatFilter::Left {
-  std::size_t index = 0;  // in its batch
-  SubmissionId id;
+  SubmitQueue::Numbered request;
   std::optional<Result<Committed>> answer;  // nullopt: the first copy is still in flight
   std::weak_ptr<const Table> table;
   SubmitQueue* queue;
   std::optional<UserCompletion> done{};
 
-  bool is_refused() const {
-    return answer && !*answer && answer->error().code() != ErrorCode::kExpired;
-  }
+  bool is_refused() const { return answer && !*answer && !has_used_number(answer->error()); }
   void tell() {
     if (const auto there = table.lock(); there != nullptr && !answer)
-      answer = there->clients.answer(id);
+      answer = there->clients.answer(request.id, request.digest);
     const Flag repeat(queue->tells_repeat);
     if (answer) return complete_with(*done, *std::move(answer));
     (*done)(fail(ErrorCode::kOutcomeUnknown,
@@ -43,18 +42,23 @@ struct RepeatFilter::Left {
   // Answers together with a neighbouring transaction. If the neighbour has failed, only the code
   // and the text of its error are copied, because a ticket in it would name the wrong transaction.
   void tell_beside(const Result<Committed>& neighbour) {
-    if (neighbour) return tell();
+    if (neighbour || neighbour.error().cause() == ErrorCause::kSkipped) return tell();
     (*done)(fail(neighbour.error().code(), neighbour.error().text()));
   }
 };
 
-bool RepeatFilter::leaves_out(const SubmissionId& id, const Error* unfit,
+bool RepeatFilter::leaves_out(const SubmitQueue::Numbered& one, const Error* unfit,
                               std::optional<Result<Committed>>& answer) {
+  const SubmissionId& id = one.id;
   const auto framed = framed_.find(id.client.id);
   if (framed == framed_.end()) {
-    answer = table_->clients.answer(id);
-    const bool is_unused = !answer || (!*answer && answer->error().code() != ErrorCode::kExpired);
+    answer = table_->clients.answer(id, one.digest);
+    const bool is_unused = !answer || (!*answer && !has_used_number(answer->error()));
     if (unfit != nullptr && is_unused) answer = fail(*unfit);
+    if (!answer && is_key(id) && table_->clients.keys().is_full(clock_.wall_us()))
+      answer = fail(kNoRoomForKey,
+                    "not applied: the table of idempotency keys is full; try again later, or "
+                    "number the writes");
     if (!answer) framed_.emplace(id.client.id, id.number);
     return answer.has_value();
   }
@@ -69,28 +73,32 @@ bool RepeatFilter::leaves_out(const SubmissionId& id, const Error* unfit,
 }
 
 void RepeatFilter::forget_applied() {
+  swept_at_ = clock_.now();
   std::erase_if(framed_, [this](const auto& client) {
     return table_->clients.last_number(client.first) >= client.second;
   });
 }
 
 bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
+  if (framed_.size() > kFramedClientsKept ||
+      (!framed_.empty() && clock_.now() >= swept_at_ + kSweepInterval))
+    forget_applied();
   if (batch.numbered.empty()) return true;
-  if (framed_.size() > kFramedClientsKept) forget_applied();
   const auto left = std::make_shared<std::vector<Left>>();
-  for (const auto& [index, id] : batch.numbered) {
-    const Error* const unfit = batch.unfit.contains(index) ? &batch.unfit.at(index) : nullptr;
-    if (std::optional<Result<Committed>> answer; leaves_out(id, unfit, answer))
-      left->push_back({index, id, std::move(answer), table_, &queue_});
+  for (const SubmitQueue::Numbered& one : batch.numbered) {
+    const Error* const unfit =
+        batch.unfit.contains(one.index) ? &batch.unfit.at(one.index) : nullptr;
+    if (std::optional<Result<Committed>> answer; leaves_out(one, unfit, answer))
+      left->push_back({one, std::move(answer), table_, &queue_});
   }
   if (left->empty()) return true;
 
   batch.numbered.clear();
   std::vector<UserCompletion> all = std::exchange(batch.completions, {});
-  for (Left& one : *left) one.done = std::move(all[one.index]);
+  for (Left& one : *left) one.done = std::move(all[one.request.index]);
   if (left->size() == all.size()) {
     for (std::size_t i = 0; i < all.size(); ++i) {
-      if ((*left)[i].is_refused()) batch.numbered.emplace_back(i, (*left)[i].id);
+      if ((*left)[i].is_refused()) batch.numbered.push_back((*left)[i].request);
       batch.completions.emplace_back([left, i](const Result<Committed>& result) {
         if (result.error().code() == ErrorCode::kExists) return (*left)[i].tell();
         (*left)[i].tell_beside(result);
@@ -106,11 +114,11 @@ bool RepeatFilter::filter(SubmitQueue::Batch& batch) {
   std::size_t told = 0;  // entries of `left` that the completions built so far will answer
   std::size_t met = 0;
   for (std::size_t index = 0; cursor.next(); ++index) {
-    if (met < left->size() && (*left)[met].index == index) {
+    if (met < left->size() && (*left)[met].request.index == index) {
       ++met;
       continue;
     }
-    kept.add(cursor.bytes(), cursor.id() ? &*cursor.id() : nullptr);
+    kept.add_from(cursor);
     // The completion of a kept transaction first answers the left-out ones before it. The last
     // completion also answers those after it.
     const bool is_last = kept.transactions() + left->size() == all.size();

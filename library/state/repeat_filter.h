@@ -8,10 +8,12 @@
 //            together with that of a neighbour in its batch.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
 
+#include "base/clock.h"
 #include "library/state/by_client.h"
 #include "library/state/client_table.h"
 #include "library/state/submit_queue.h"
@@ -21,8 +23,8 @@ namespace varve {
 class RepeatFilter {
  public:
   // `table` must outlive the filter, and must reflect all that earlier writers have framed.
-  RepeatFilter(const ClientTable& table, SubmitQueue& queue)
-      : table_(std::make_shared<Table>(Table{table})), queue_(queue) {}
+  RepeatFilter(const ClientTable& table, SubmitQueue& queue, const Clock& clock)
+      : table_(std::make_shared<Table>(Table{table})), queue_(queue), clock_(clock) {}
 
   // Filters the next batch before it is framed. Returns false if no transaction is left to frame;
   // `batch.numbered` then lists the transactions that are refused. In that case call the
@@ -40,12 +42,14 @@ class RepeatFilter {
 
   // Returns true if the transaction must be left out, and sets `answer` if that is known already.
   // Otherwise the transaction counts as framed from now on.
-  bool leaves_out(const SubmissionId& id, const Error* unfit,
+  bool leaves_out(const SubmitQueue::Numbered& one, const Error* unfit,
                   std::optional<Result<Committed>>& answer);
   void forget_applied();
 
   const std::shared_ptr<const Table> table_;  // a completion may outlive the filter
   SubmitQueue& queue_;
+  const Clock& clock_;
+  std::chrono::nanoseconds swept_at_{0};  // by forget_applied()
   // The last framed number of each client that may have a transaction in flight.
   ByClient<std::uint64_t> framed_;
 };

@@ -19,8 +19,6 @@
 namespace varve {
 namespace {
 
-constexpr std::size_t kReasonBytesMax = 1000;
-
 Result<void> check_belongs(const ImagePoint& point, const Journal& journal) {
   if (point.namespace_id != journal.namespace_id())
     return fail(
@@ -37,17 +35,16 @@ Result<void> check_belongs(const ImagePoint& point, const Journal& journal) {
 // An image from between a skipped transaction and the record that skips it holds what no state may
 // hold.
 Result<void> check_without_skipped(TxId image, const SkippedTransactions& skipped) {
-  for (const auto& [txid, record] : skipped)
-    if (txid <= image && image < record)
+  for (const auto& [txid, known] : skipped)
+    if (txid <= image && image < known.record)
       return fail(ErrorCode::kRefused,
                   fmt::format("transaction {} is in it, which was skipped later, by transaction {}",
-                              txid.value, record.value));
+                              txid.value, known.record.value));
   return ok();
 }
 
 Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal& journal,
-                                       LiveState& live, const SkippedTransactions& skipped,
-                                       TxId newest) {
+                                       LiveState& live, TxId newest) {
   live.forget();
   RecoveredState state;
   const LogPosition start = journal.start();
@@ -60,7 +57,7 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
   for (const ImageInfo& image : candidates) {
     if (image.txid < start.txid) break;  // the log behind it is purged
     if (image.txid > newest) continue;
-    const Result<void> without_skipped = check_without_skipped(image.txid, skipped);
+    const Result<void> without_skipped = check_without_skipped(image.txid, live.skips());
     if (!without_skipped) {
       ++state.images_passed_over;
       if (!newest_error) newest_error = without_skipped.error();
@@ -160,8 +157,7 @@ Task<void> fetch_image_of_move(Seams seams, HostImages& images, Journal& journal
 }  // namespace
 
 Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, Journal& journal,
-                                               LiveState& live, const SkippedTransactions& skipped,
-                                               TxId newest) {
+                                               LiveState& live, TxId newest) {
   // A standby's own image may be newer than the end of the log that its journal last looked up.
   if (images.newest().txid > journal.status().last) (void)co_await journal.refresh();
   CO_TRY(co_await images.refresh());
@@ -176,7 +172,7 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, 
   } else {
     co_await fetch_image_of_move(seams, images, journal, newest);
   }
-  auto loaded = co_await load_from(seams, images, journal, live, skipped, newest);
+  auto loaded = co_await load_from(seams, images, journal, live, newest);
   if (loaded || !begins_here) co_return loaded;
   Result<bool> fetched = false;
   if (loaded.error().code() == ErrorCode::kDamaged)
@@ -187,13 +183,13 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, 
         co_await images.fetch(images.newest().txid.next(), std::min(newest, journal.status().last));
   if (!fetched && loaded.error().code() == ErrorCode::kDamaged) co_return fail(fetched.error());
   if (!fetched.value_or(false)) co_return loaded;
-  co_return co_await load_from(seams, images, journal, live, skipped, newest);
+  co_return co_await load_from(seams, images, journal, live, newest);
 }
 
 Task<Result<void>> StateRecovery::begin() {
   // Protocol R46. The record that raised the level may lie below the image.
   CO_TRY(check_level(journal_.configuration()));
-  if (!live_.is_good()) CO_TRY(co_await load());
+  if (!live_.is_readable()) CO_TRY(co_await load());
   Result<void> advanced = co_await advance();
   // The writer may purge the log during the replay. It has a newer image then.
   while (!advanced) {
@@ -206,7 +202,9 @@ Task<Result<void>> StateRecovery::begin() {
   }
   CO_TRY(advanced);
   // A replica that cannot apply the log must fail here, before it fences the writer.
-  if (live_.failure() && !live_.failure()->may_be_skipped_as(asked_)) co_return fail(refusal());
+  if (live_.failure() && !live_.failure()->may_be_skipped_as(asked_) &&
+      !live_.may_get_past_failure())
+    co_return fail(refusal());
   co_return ok();
 }
 
@@ -219,12 +217,16 @@ Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
   }
   CO_TRY(take_remembered(writer));
   // A hot standby mostly has all of it now, and no member is asked.
-  if (live_.is_good() && live_.position() == writer.committed()) co_return check_asked();
+  if (live_.is_good() && !must_load_ && live_.position() == writer.committed())
+    co_return check_asked();
   CO_TRY(co_await advance());
   while (live_.failure()) {
-    if (!live_.failure()->may_be_skipped_as(asked_)) co_return fail(refusal());
-    CO_TRY(co_await record_skip(writer));
-    CO_TRY(co_await load());
+    const bool is_owed = live_.may_skip_failure();
+    if (!is_owed && !live_.failure()->may_be_skipped_as(asked_)) {
+      live_.end_search_for_skip();
+      co_return fail(refusal());
+    }
+    CO_TRY(co_await record_skip(writer, is_owed));
     CO_TRY(co_await advance());
   }
   co_return check_asked();
@@ -233,14 +235,12 @@ Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
 Task<Result<void>> StateRecovery::load() {
   constexpr TxId kAnyImage{UINT64_MAX};
   Result<RecoveredState> loaded =
-      co_await load_newest_image(seams_, images_, journal_, live_, skipped_, newest_image_);
+      co_await load_newest_image(seams_, images_, journal_, live_, newest_image_);
   // Later checkpoints may have removed all older images. The next one compares this state again.
   if (!loaded && loaded.error().code() == ErrorCode::kDamaged && newest_image_ != kAnyImage)
-    loaded = co_await load_newest_image(seams_, images_, journal_, live_, skipped_, kAnyImage);
+    loaded = co_await load_newest_image(seams_, images_, journal_, live_, kAnyImage);
   CO_ASSIGN_OR_RETURN(state_, std::move(loaded));
-  TxId newest;
-  for (const auto& [txid, record] : skipped_) newest = std::max(newest, record);
-  live_.set_known_skip(newest);
+  must_load_ = false;
   co_return ok();
 }
 
@@ -248,6 +248,7 @@ Task<Result<void>> StateRecovery::load() {
 // skips.
 Task<Result<void>> StateRecovery::advance() {
   while (true) {
+    if (must_load_) CO_TRY(co_await load());
     if (!live_.failure()) {
       const Result<bool> at_end = co_await replay();
       if (!at_end) {
@@ -256,22 +257,21 @@ Task<Result<void>> StateRecovery::advance() {
       }
       if (*at_end) co_return ok();
     }
-    CO_ASSIGN_OR_RETURN(const bool found, co_await look_ahead());
-    const bool is_first_look = !std::exchange(has_looked_ahead_, true);
-    if (found)
-      CO_TRY(co_await load());
-    else if (live_.failure() || !is_first_look)
-      co_return ok();
+    CO_TRY(co_await look_ahead());
+    has_looked_ahead_ = true;
+    if (live_.failure() && !must_load_) co_return ok();
   }
 }
 
 // What can be applied without asking anybody. advance() sees to the rest.
 Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
-  while (live_.is_good()) {
+  while (live_.is_good() && !must_load_) {
     const std::vector<FramePtr> frames = writer.remembered_behind(live_.position());
     if (frames.empty()) break;
+    for (const FramePtr& frame : frames)
+      must_load_ = !live_.foresee({&frame->header(), frame->body(), frame}) || must_load_;
     for (const FramePtr& frame : frames) {
-      if (!live_.is_good() || is_suspect(frame->header())) return ok();
+      if (!live_.is_good() || must_load_ || is_suspect(frame->header())) return ok();
       const FrameView view{&frame->header(), frame->body(), frame};
       ASSIGN_OR_RETURN(const bool taken, take(view));
       if (!taken) return ok();
@@ -281,12 +281,15 @@ Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
   return ok();
 }
 
-// False: apply() threw or is in doubt, or there is a record that was not known.
+// False: apply() threw or is in doubt, or the state must be loaded anew.
 Task<Result<bool>> StateRecovery::replay() {
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
     if (frames.empty()) co_return true;
+    // A record among these frames spares the state the transaction that it skips.
+    for (const FrameView& frame : frames) must_load_ = !live_.foresee(frame) || must_load_;
+    if (must_load_) co_return false;
     auto began = seams_.clock.now();
     for (const FrameView& frame : frames) {
       // A candidate must send its heartbeats meanwhile (R119).
@@ -316,58 +319,45 @@ void StateRecovery::count(const FrameView& frame) {
 
 Result<bool> StateRecovery::take(const FrameView& frame) {
   TRY(check_level(*frame.header, frame.body));
-  if (frame.header->frame_kind() == FrameKind::kSkip) {
-    TransactionCursor transactions = frame.transactions();
-    CHECK(transactions.next());
-    ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
-    return skipped_.contains(skip.txid);
+  const FrameKind kind = frame.header->frame_kind();
+  for (TransactionCursor one = frame.transactions(); one.next();) {
+    if (one.txid() <= live_.applied()) continue;  // the state had stopped within this frame
+    if (const auto known = live_.skips().find(one.txid());
+        known != live_.skips().end() && kind != FrameKind::kSkip) {
+      ++state_.skipped;
+      if (!known->second.skip.is_automatic)
+        seams_.log(LogLevel::kWarning,
+                   fmt::format("transaction {} is not applied: transaction {} says that every "
+                               "replica skips it",
+                               one.txid().value, known->second.record.value));
+    }
+    if (kind == FrameKind::kData ? !live_.apply(one) : !live_.apply_record(kind, one)) return false;
   }
-  for (TransactionCursor c = frame.transactions(); c.next();)
-    if (!apply(frame.header->frame_kind(), c)) return false;
   return true;
 }
 
-bool StateRecovery::apply(FrameKind kind, const TransactionCursor& transaction) {
-  const TxId txid = transaction.txid();
-  if (const auto skipped = skipped_.find(txid); skipped != skipped_.end()) {
-    live_.skip(transaction);
-    ++state_.skipped;
-    seams_.log(LogLevel::kWarning,
-               fmt::format(
-                   "transaction {} is not applied: transaction {} says that every replica skips it",
-                   txid.value, skipped->second.value));
-    return true;
-  }
-  return kind == FrameKind::kData ? live_.apply(transaction).has_value()
-                                  : live_.apply_record(kind, transaction);
-}
-
-// Reads on without applying anything. True: there are records that were not known.
-Task<Result<bool>> StateRecovery::look_ahead() {
+// Reads on without applying anything.
+Task<Result<void>> StateRecovery::look_ahead() {
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
-  bool found = false;
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
-    if (frames.empty()) co_return found;
-    for (const FrameView& frame : frames) {
-      if (frame.header->frame_kind() != FrameKind::kSkip) continue;
-      TransactionCursor transactions = frame.transactions();
-      CHECK(transactions.next());
-      CO_ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
-      found |= skipped_.emplace(skip.txid, frame.header->first()).second;
-    }
+    if (frames.empty()) co_return ok();
+    for (const FrameView& frame : frames) must_load_ = !live_.foresee(frame) || must_load_;
   }
 }
 
-Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer) {
-  const TxId txid = live_.failure()->txid;
-  std::string body = encode(Skip{txid, live_.failure()->thrown.substr(0, kReasonBytesMax)});
-  auto appended = co_await writer.append_control(FrameKind::kSkip, std::move(body));
+Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer, bool is_automatic) {
+  const Skip skip = live_.skip_of_failure(is_automatic);
+  auto appended = co_await writer.append_control(FrameKind::kSkip, encode(skip));
   if (!appended)
     co_return fail(appended.error().within(
-        fmt::format("recording that transaction {} is skipped", txid.value)));
-  const TxId record = (*appended)->header().first();
-  skipped_.emplace(txid, record);
+        fmt::format("recording that transaction {} is skipped", skip.txid.value)));
+  const FramePtr& record = *appended;
+  must_load_ = !live_.foresee({&record->header(), record->body(), record});
+  if (is_automatic) {
+    live_.count_own_skip(skip);
+    co_return ok();
+  }
   recorded_ = true;
   seams_.log(
       LogLevel::kError,
@@ -375,7 +365,7 @@ Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer) {
           "transaction {} IS SKIPPED from now on, by every replica, as skip_transaction asks: its "
           "submitter "
           "may have been told that it is durable; apply() threw: {}; transaction {} is the record",
-          txid.value, live_.failure()->thrown, record.value));
+          skip.txid.value, skip.reason, record->header().first_txid));
   co_return ok();
 }
 

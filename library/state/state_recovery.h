@@ -2,10 +2,9 @@
 //
 // A transaction whose apply() throws stops it. It is passed over only when a record in the log says
 // so, the same on every replica (replica-protocol.md, R49): also where apply() could take
-// it, and in no image between the two. So whenever such a record turns up the state is made anew,
-// without that transaction.
+// it, and in no image between the two. So when such a record turns up for a transaction that the
+// state has, the state is made anew. A state that has undone the transaction just goes on.
 //
-// Owns:    what is known of skipped transactions.
 // Threads: the event loop's.
 // Errors:  of begin() and finish() are final; the state is undefined then.
 #pragma once
@@ -31,17 +30,13 @@ struct RecoveredState {
   std::uint64_t images_passed_over = 0;
 };
 
-// Transactions that no replica applies; of each the txid of the record that says so.
-using SkippedTransactions = std::map<TxId, TxId>;
-
 // Loads the newest image that is good, not below the start of the log, and not from between a
 // skipped transaction and the record that skips it. Falls back to older ones, and to an empty state
 // when the log goes back to its first transaction, and says so loudly each time. `newest`: no newer
 // image is used.
 // Errors: kDamaged when nothing is left to start from; kForeign.
 Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, Journal& journal,
-                                               LiveState& live, const SkippedTransactions& skipped,
-                                               TxId newest = TxId{UINT64_MAX});
+                                               LiveState& live, TxId newest = TxId{UINT64_MAX});
 
 class StateRecovery {
  public:
@@ -54,11 +49,11 @@ class StateRecovery {
 
   // Loads an image, unless the state is good already, and applies what is known to be committed.
   // Writes nothing to the journal. kRefused: apply() threw, and neither the log nor the operator
-  // says that this transaction is to be skipped.
+  // says that this transaction is to be skipped, and its leader will not say so either.
   Task<Result<void>> begin();
   // Applies the rest, also to a state that was kept up to date without begin(): with a writer all
-  // is committed that stands in the log. Records the skip that was asked for if apply() throws
-  // there.
+  // is committed that stands in the log. Where apply() throws, it records the skip that was asked
+  // for, or that this replica owes from its last term (R154).
   Task<Result<void>> finish(JournalWriter& writer);
 
   const RecoveredState& state() const { return state_; }
@@ -71,9 +66,8 @@ class StateRecovery {
   bool is_suspect(const FrameHeader& frame) const;
   void count(const FrameView& frame);
   Result<bool> take(const FrameView& frame);
-  bool apply(FrameKind kind, const TransactionCursor& transaction);
-  Task<Result<bool>> look_ahead();
-  Task<Result<void>> record_skip(JournalWriter& writer);
+  Task<Result<void>> look_ahead();
+  Task<Result<void>> record_skip(JournalWriter& writer, bool is_automatic);
   Error refusal() const;
   Result<void> check_asked() const;
 
@@ -84,7 +78,7 @@ class StateRecovery {
   const TxId asked_;
   TxId newest_image_{UINT64_MAX};
   RecoveredState state_;
-  SkippedTransactions skipped_;
+  bool must_load_ = false;  // a record skips a transaction that the state has
   bool has_looked_ahead_ = false;
   bool recorded_ = false;  // asked_ is skipped from now on
 };

@@ -65,7 +65,10 @@ class StateRescue {
   Task<void> keep_saving();
 
  private:
-  bool has_state() const { return live_.is_good() && live_.position().txid.value > 0; }
+  bool has_state() const {
+    const TxId end = live_.position().txid;
+    return live_.is_good() && live_.is_readable() && end.value > 0 && end == live_.applied();
+  }
   ImagePoint point_of_state() const;
   Task<bool> is_saved(LogPosition position);
   Task<void> prove_start(bool is_trusted);

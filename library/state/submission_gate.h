@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "library/records/message_shape.h"
-#include "library/state/suspicions.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -20,17 +19,15 @@ class SubmissionGate {
   // transaction must be a message of one segment, which a RecordState requires.
   SubmissionGate(std::shared_ptr<const MessageShape> own,
                  std::shared_ptr<const MessageShape> in_force, bool keeps_unknown_fields,
-                 bool needs_messages, std::shared_ptr<Suspicions> suspicions)
+                 bool needs_messages)
       : own_(std::move(own)),
         in_force_(std::move(in_force)),
-        allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kResidueInGroup),
-        needs_messages_(needs_messages),
-        suspicions_(std::move(suspicions)) {}
+        allowed_(keeps_unknown_fields ? Fit::kUnknownField : Fit::kFits),
+        needs_messages_(needs_messages) {}
 
   // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes
   // in another encoding than that of varve/capnp.h pass, and are left to validate().
-  // `is_exact`: the sender knows that it has no residue (U18).
-  std::optional<Error> refusal_of(Bytes transaction, bool is_exact = false) const;
+  std::optional<Error> refusal_of(Bytes transaction) const;
   // For a replica that forwards the transaction. It refuses a new field that a leader with the
   // schema in force would take for residue.
   std::optional<Error> refusal_to_forward(Bytes transaction) const;
@@ -40,7 +37,6 @@ class SubmissionGate {
   const std::shared_ptr<const MessageShape> in_force_;
   const Fit allowed_;
   const bool needs_messages_;
-  const std::shared_ptr<Suspicions> suspicions_;
 };
 
 }  // namespace varve

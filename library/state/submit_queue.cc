@@ -19,8 +19,13 @@ constexpr std::size_t kUntoldMax = 1u << 16;
 constexpr std::size_t kBrokenRoundsMax = 8;
 constexpr std::chrono::milliseconds kWholeLinePatience{10};
 
-std::uint64_t bytes_with_id(Bytes transaction, const SubmissionId* id) {
-  return transaction.size() + (id == nullptr ? 0 : sizeof(SubmissionId));
+std::optional<Error> refusal_of_name(std::string_view name, std::uint64_t bytes_with_name) {
+  if (name.size() <= kSubmitterBytesMax && bytes_with_name <= kTransactionBytesLimit)
+    return std::nullopt;
+  return Error(ErrorCode::kTooLarge,
+               fmt::format("submitting under a name of {} bytes: the limit is {} bytes, and 1 GiB "
+                           "together with the transaction",
+                           name.size(), kSubmitterBytesMax));
 }
 
 }  // namespace
@@ -84,10 +89,17 @@ bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full f
   std::optional<Error>& unfit = submission.unfit;
   const SubmissionId* const id = submission.id;
   const Epoch reign = submission.reign;
-  if (!unfit) unfit = refusal_of_size(bytes_with_id(transaction, id));
-  const bool may_be_repeat = id != nullptr && is_valid(*id);
-  if (unfit) transaction = transaction.first(0);
-  const std::uint64_t space = transaction_space(bytes_with_id(transaction, id));
+  const bool is_numbered = id != nullptr;
+  std::string_view name = submission.peer != nullptr ? *submission.peer : submission.forwarded_name;
+  if (!keeps_names.load(std::memory_order_relaxed)) name = {};
+  if (!unfit) unfit = refusal_of_size(bytes_in_frame(transaction.size(), is_numbered, {}));
+  if (!unfit) unfit = refusal_of_name(name, bytes_in_frame(transaction.size(), is_numbered, name));
+  const bool may_be_repeat = is_numbered && is_valid(*id);
+  if (may_be_repeat && submission.digest == RequestDigest() && (!unfit || !transaction.empty()))
+    submission.digest = digest_of_request(transaction);
+  if (unfit) transaction = transaction.first(0), name = {};
+  const std::uint64_t space =
+      transaction_space(bytes_in_frame(transaction.size(), is_numbered, name));
   {
     std::unique_lock lock(mutex_);
     const std::uint64_t breaks = breaks_;
@@ -117,7 +129,7 @@ bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full f
       pauses = full == Full::kBlock && !closed_ && broken_rounds_ >= kBrokenRoundsMax;
     } else {
       CallWaits::extend(std::move(wait), done);
-      add(transaction, id, done);
+      add(submission, name, done);
       Batch& batch = batches_.back();
       if (submission.is_exact) batch.exact.push_back(batch.completions.size() - 1);
       if (unfit) batch.unfit.emplace(batch.completions.size() - 1, *std::move(unfit));
@@ -146,7 +158,7 @@ void SubmitQueue::show_to_gate(Submission& submission) const {
   const SubmissionGate* const gate = gate_;
   if (submission.unfit || gate == nullptr || std::exchange(submission.gate, gate) == gate) return;
   submission.unfit = forwards_ ? gate->refusal_to_forward(submission.transaction)
-                               : gate->refusal_of(submission.transaction, submission.is_exact);
+                               : gate->refusal_of(submission.transaction);
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.
@@ -156,12 +168,14 @@ void SubmitQueue::wait_for_whole_line() {
     broken_rounds_ = 0;
 }
 
-void SubmitQueue::add(Bytes transaction, const SubmissionId* id, Engine::Completion& done) {
-  const std::uint64_t bytes = bytes_with_id(transaction, id);
+void SubmitQueue::add(const Submission& submission, std::string_view name,
+                      Engine::Completion& done) {
+  const SubmissionId* const id = submission.id;
+  const std::uint64_t bytes = bytes_in_frame(submission.transaction.size(), id != nullptr, name);
   const std::uint64_t space = transaction_space(bytes);
   Batch& batch = last_batch_for(bytes);
-  batch.builder.add(transaction, id);
-  if (id != nullptr) batch.numbered.emplace_back(batch.completions.size(), *id);
+  batch.builder.add(submission.transaction, id, name);
+  if (id != nullptr) batch.numbered.push_back({batch.completions.size(), *id, submission.digest});
   batch.completions.emplace_back(std::move(done));
   batch.bytes += space;
   waiting_bytes_ += space;

@@ -34,6 +34,7 @@
 #include <vector>
 
 #include "editlog/format/frame.h"
+#include "library/state/answer_record.h"
 #include "library/state/submission_gate.h"
 #include "library/state/user_completion.h"
 #include "varve/engine.h"
@@ -56,6 +57,8 @@ struct Submission {
   // The name of the client that submits it. Null: a replica submits it, or has checked the name.
   const std::string* peer = nullptr;
   bool is_exact = false;                 // it fits its schema exactly (U18)
+  std::string_view forwarded_name{};     // of the client of a replica; counts without a `peer`
+  RequestDigest digest{};                // of a numbered one that comes without its bytes
   std::optional<Error> unfit{};          // what is wrong with the transaction in itself
   const SubmissionGate* gate = nullptr;  // that has looked at it
   bool wakes_later = false;              // its submitter will call wake_if_wanted()
@@ -70,6 +73,11 @@ struct SubmitQueueOptions {
 
 class SubmitQueue {
  public:
+  struct Numbered {
+    std::size_t index = 0;  // in its batch
+    SubmissionId id;
+    RequestDigest digest{};
+  };
   // Transactions that become one frame.
   struct Batch {
     FrameBuilder builder;
@@ -77,8 +85,7 @@ class SubmitQueue {
     std::uint64_t bytes = 0;                  // counted against the bound until released
     std::vector<Error> refused;               // why, one for each completion; empty: to be appended
     bool breaks_line = false;                 // some were refused by break_line()
-    // The transactions that have an id, by their index.
-    std::vector<std::pair<std::size_t, SubmissionId>> numbered{};
+    std::vector<Numbered> numbered{};
     std::vector<std::size_t> exact{};  // the indexes of those that fit their schema exactly
     // Numbered ones that must not be framed, and why. Each still needs the leader's answer (U5).
     std::map<std::size_t, Error> unfit{};
@@ -141,6 +148,8 @@ class SubmitQueue {
   // True within the completion of a transaction that an earlier submission has committed (U19).
   // Whoever calls the completion sets it. Committed has no such field, because programs unpack it.
   bool tells_repeat = false;
+  // The frames get the names of the submitters. A leader's need feature version 6 for that.
+  std::atomic<bool> keeps_names{false};
   // See ApplyCost. No new batch has more transactions.
   std::atomic<std::size_t> soon_applied{UINT32_MAX};
   // apply() needs over a second for what waits here.
@@ -150,7 +159,7 @@ class SubmitQueue {
   void wait_for_whole_line();
   Batch pop();
   Batch& last_batch_for(std::uint64_t transaction_bytes);
-  void add(Bytes transaction, const SubmissionId* id, Engine::Completion& done);
+  void add(const Submission& submission, std::string_view name, Engine::Completion& done);
   void add_refused(Engine::Completion& done, Error why, bool breaks_line);
   void note_break(Batch& batch);
   // Why a transaction is refused whose submission began when the line had been broken `breaks`

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <stdexcept>
 #include <utility>
 
 #include "base/check.h"
@@ -68,13 +69,16 @@ std::shared_ptr<const TimerRecords> TimerSet::freeze() {
   return {view, &map_.in(*view)};
 }
 
-Result<void> TimerSet::set(std::string_view key,
-                           const std::function<void(schema::Timer::Builder)>& fill) {
+bool TimerSet::refuse(const std::string& why) const {
+  if (has_old_rules(machine_)) return false;
+  throw std::invalid_argument(fmt::format("in the timers {:?}, {}", name_, why));
+}
+
+bool TimerSet::set(std::string_view key, const std::function<void(schema::Timer::Builder)>& fill) {
   check_change(machine_, name_);
   if (key.size() > Timers::kKeyBytesMax)
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("the key of a timer has {} bytes; the limit is {}", key.size(),
-                            Timers::kKeyBytesMax));
+    return refuse(
+        fmt::format("a key has {} bytes; the limit is {}", key.size(), Timers::kKeyBytesMax));
   const std::string own(key);
   const MessageBytes timer = make_message<schema::Timer>([&](schema::Timer::Builder made) {
     made.setKey({own.c_str(), own.size()});
@@ -82,7 +86,7 @@ Result<void> TimerSet::set(std::string_view key,
     fill(made);
   });
   map_.put(timer);
-  return ok();
+  return true;
 }
 
 bool TimerSet::remove(const std::string& key) {
@@ -108,21 +112,34 @@ void TimerSet::on_new_content() {
 void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
   const auto timer = map_.find(due.key);
   if (!timer || timer->getSetBy() != due.set_by.value) return;  // R109
-  remove(due.key);
-  if (!is_skipped && on_expiry_) on_expiry_(due.key);
-  detail::MapSet::of(maps_).reclaim();
+  const auto change = [&] {
+    remove(due.key);
+    if (!is_skipped && on_expiry_) on_expiry_(due.key);
+    return Reply();
+  };
+  MapSet& maps = MapSet::of(maps_);
+  // A machine that has the maps as a member has other state too, which no undo would reach.
+  if (&machine_ == &maps_) return static_cast<void>(maps.transact(change));
+  change();
+  maps.reclaim();
 }
 
 Result<void> TimerSet::renew(const std::string& key) {
-  std::unique_lock lock(mutex_);
-  Result<void> renewed =
-      counter_ != nullptr ? counter_->renew(key)
-                          : fail(ErrorCode::kNotActive, "not renewed: this replica does not lead");
-  lock.unlock();
-  if (!ApplyScope::is_on_this_thread(machine_)) return renewed;
+  const bool is_in_apply = ApplyScope::is_on_this_thread(machine_);
+  if (!is_in_apply || has_old_rules(machine_)) {
+    const std::scoped_lock lock(mutex_);
+    Result<void> renewed = counter_ != nullptr ? counter_->renew(key)
+                                               : fail(ErrorCode::kNotActive,
+                                                      "not renewed: this replica does not lead");
+    if (!is_in_apply) return renewed;
+  }
   const auto timer = map_.find(key);  // R117
-  if (timer && timer->isLeaseMs()) return ok();
-  return fail(ErrorCode::kNotFound, "not renewed: there is no such lease");
+  if (!timer || !timer->isLeaseMs())
+    return fail(ErrorCode::kNotFound, "not renewed: there is no such lease");
+  // The new txid in the timer makes an expiry void that is under way.
+  if (!has_old_rules(machine_))
+    set(key, [&](schema::Timer::Builder made) { made.setLeaseMs(timer->getLeaseMs()); });
+  return ok();
 }
 
 void TimerSet::set_counter(TimerCounter* counter) {
@@ -134,23 +151,24 @@ void TimerSet::set_counter(TimerCounter* counter) {
 }  // namespace detail
 
 Timers::Timers(StateMachine& machine, RecordMaps& maps, const std::string& name, OnExpiry on_expiry)
-    : set_(std::make_unique<detail::TimerSet>(machine, maps, name, std::move(on_expiry))) {}
+    : set_(std::make_unique<detail::TimerSet>(machine, maps, name, std::move(on_expiry))) {
+  detail::note_member(maps, *this);
+}
 
 Timers::~Timers() = default;
 
-Result<void> Timers::set_lease(Key key, std::chrono::milliseconds duration) {
+bool Timers::set_lease(Key key, std::chrono::milliseconds duration) {
   if (duration.count() <= 0 || duration > kLeaseMax)
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("a lease of {} ms; it must last from 1 ms to 365 days", duration.count()));
+    return set_->refuse(
+        fmt::format("a lease has {} ms; it must last from 1 ms to 365 days", duration.count()));
   return set_->set(key.text, [duration](schema::Timer::Builder timer) {
     timer.setLeaseMs(static_cast<std::uint64_t>(duration.count()));
   });
 }
 
-Result<void> Timers::set_at(Key key, WallTime deadline) {
+bool Timers::set_at(Key key, WallTime deadline) {
   const std::int64_t us = deadline.time_since_epoch().count();
-  if (us < 0) return fail(ErrorCode::kInvalidArgument, "a deadline before 1970");
+  if (us < 0) return set_->refuse("a deadline is before 1970");
   return set_->set(key.text, [us](schema::Timer::Builder timer) {
     timer.setDeadlineUs(static_cast<std::uint64_t>(us));
   });

@@ -51,11 +51,13 @@ class detail::TimerSet final : private RecordTable::Follower {
   const TimerRecords& in(const StateView& view) const { return map_.in(view); }
   std::shared_ptr<const TimerRecords> freeze();
 
+  // Throws, or returns false by the old rules (R151).
+  bool refuse(const std::string& why) const;
   // `fill` sets the duration or the time.
-  Result<void> set(std::string_view key, const std::function<void(schema::Timer::Builder)>& fill);
+  bool set(std::string_view key, const std::function<void(schema::Timer::Builder)>& fill);
   bool remove(const std::string& key);
-  // The set's function may throw. An expiry that an operator skips only removes its timer, which
-  // would otherwise be due again at once.
+  // The set's function may throw, and a RecordState then keeps the timer. An expiry that an
+  // operator skips only removes its timer, which would otherwise be due again at once.
   void expire(const Expiry::Due& due, bool is_skipped);
 
   Result<void> renew(const std::string& key);

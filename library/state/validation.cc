@@ -6,11 +6,13 @@
 #include <kj/exception.h>
 
 #include <cstring>
+#include <set>
 
 #include "base/bytes.h"
 #include "base/kj_error.h"
 #include "base/result.h"
-#include "library/state/map_names.h"
+#include "library/records/map_set.h"
+#include "library/state/member_check.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -37,6 +39,19 @@ Result<void> refuse_schema(const SchemaInfo& schema, std::string_view why) {
                           "SchemaInfo::compiled is what `capnp compile -o- FILE.capnp` "
                           "writes, or empty",
                           schema.name, schema.compiled.size(), why));
+}
+
+Result<void> check_map_names_differ(const StateMachine& machine) {
+  const auto* const maps = dynamic_cast<const RecordMaps*>(&machine);
+  if (maps == nullptr) return ok();
+  std::set<std::string> seen;
+  for (const detail::RecordTable* map : detail::MapSet::of(*maps).maps())
+    if (!seen.insert(map->name()).second)
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("two maps are named {:?}: give each map and each value a name of its "
+                              "own; the timers NAME have the map NAME_timers",
+                              map->name()));
+  return ok();
 }
 
 }  // namespace
@@ -84,6 +99,7 @@ Result<void> check_program(const StateMachine& machine) {
           ErrorCode::kInvalidArgument,
           fmt::format("timers are named {:?}; expected up to 57 bytes of [a-z0-9_]", set->name()));
   TRY(check_map_names_differ(machine));
+  TRY(check_members(machine));
   return check_schema(machine.schema());
 }
 

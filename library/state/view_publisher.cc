@@ -49,12 +49,12 @@ bool ViewPublisher::keeps_too_much() const {
 
 // A state that is made anew may be below what readers saw already.
 bool ViewPublisher::has_news() const {
-  if (!state_.is_good() || state_.applied() < shown_) return false;
+  if (!state_.is_readable() || state_.applied() < shown_) return false;
   return state_.applied() > last_txid_ || state_.generation() != last_generation_;
 }
 
 std::optional<View> ViewPublisher::view_with(TxId txid) {
-  if (!state_.is_good() || state_.applied() < txid) return std::nullopt;
+  if (!state_.is_readable() || state_.applied() < txid) return std::nullopt;
   const bool is_old = clock_.now() >= last_ + kWhileRead;
   if (last_txid_ < txid || is_old || last_generation_ != state_.generation()) publish();
   if (last_generation_ != state_.generation()) return std::nullopt;
@@ -72,7 +72,7 @@ void ViewPublisher::follow() {
 
 bool ViewPublisher::shows(TxId txid) {
   if (txid <= shown_) return true;
-  if (!state_.is_good() || txid > state_.applied()) return false;
+  if (!state_.is_readable() || txid > state_.applied()) return false;
   if (is_followed_) publish();
   shown_ = std::max(shown_, txid);
   return true;

@@ -40,6 +40,7 @@ class ViewPublisher {
   void publish();
   // The program has begun to take views.
   void follow();
+  bool is_followed() const { return is_followed_; }
   // Whether each view that the program takes from now on has that transaction.
   bool shows(TxId txid);
   // To be called when the answer of `why_wrong` may have changed.

@@ -158,6 +158,12 @@ Countdown::Time Countdown::take_leases(LeaseClock::Time until, std::size_t count
   return delay;
 }
 
+bool Countdown::still_has(const Expiry& expiry) const {
+  if (expiry.set != set_.name()) return false;
+  const auto timer = set_.records().find(expiry.timers.front().key);
+  return timer && timer->getSetBy() == expiry.timers.front().set_by.value;
+}
+
 Countdown::Time Countdown::overdue() {
   const std::scoped_lock lock(set_.mutex());
   const Time now = std::chrono::floor<Time>(clock_.read().time);

@@ -24,6 +24,7 @@ class Countdown final : private TimerCounter {
   struct Taken {
     Expiry expiry;  // of one timer
     Time late{0};
+    unsigned failures = 0;  // of the set's function
   };
 
   // Both outlive it. It counts until stop().
@@ -38,6 +39,8 @@ class Countdown final : private TimerCounter {
   // leases, and may add none although more are due. `until`: see LeaseClock::look().
   // Returns the longest delay that waiting callers have given a lease in this call.
   Time take_leases(LeaseClock::Time until, std::size_t count, std::vector<Taken>& taken);
+  // Whether the state still has the timer, because its expiry was undone.
+  bool still_has(const Expiry& expiry) const;
   // For how long the first lease has been due. Zero: none is.
   Time overdue();
   // Time::max(): there is none.

@@ -54,6 +54,7 @@ std::chrono::nanoseconds TermTimers::look() {
         if (calls.overlap_age >= kLongWait) note_delay(set.overdue(), true);
       }
     if (!reads) take_deadlines(wall, batch);  // an unread deadline may be the earliest (R111)
+    take_retries(batch);
     if (!batch.empty()) tasks_.add(commit(std::move(batch)));
   }
   if (reads) return std::chrono::nanoseconds(0);
@@ -95,6 +96,26 @@ void TermTimers::take_deadlines(Countdown::Time wall, std::vector<Countdown::Tak
   }
 }
 
+bool TermTimers::is_in_state(const Expiry& expiry) const {
+  return std::ranges::any_of(sets_, [&](const Countdown& set) { return set.still_has(expiry); });
+}
+
+// The countdown still counts the timer as taken, so nobody renews it meanwhile.
+void TermTimers::try_again_later(Countdown::Taken undone) {
+  constexpr unsigned kDoublingsMax = 6;
+  const std::chrono::seconds pause(1U << std::min(undone.failures++, kDoublingsMax));
+  retries_.emplace(seams_.clock.now() + pause, std::move(undone));
+}
+
+void TermTimers::take_retries(std::vector<Countdown::Taken>& batch) {
+  for (std::size_t count = 0; count < kExpiriesInBatch && !retries_.empty() &&
+                              retries_.begin()->first <= seams_.clock.now();
+       ++count) {
+    Countdown::Taken due = std::move(retries_.extract(retries_.begin()).mapped());
+    if (is_in_state(due.expiry)) batch.push_back(std::move(due));
+  }
+}
+
 // Each timer has a record of its own, so a skip costs no other timer (R118). The records share
 // their writes and syncs.
 Task<void> TermTimers::commit(std::vector<Countdown::Taken> batch) {
@@ -110,11 +131,15 @@ Task<void> TermTimers::commit(std::vector<Countdown::Taken> batch) {
     for (std::size_t i = 0; i < batch.size(); ++i) {
       const Result<TxId> committed = co_await kj::mv(commits[i]);
       if (is_stopped_) co_return;
-      if (committed) continue;
-      why = committed.error();
-      failed.push_back(std::move(batch[i]));
+      if (!committed) {
+        why = committed.error();
+        failed.push_back(std::move(batch[i]));
+      } else if (is_in_state(batch[i].expiry)) {
+        try_again_later(std::move(batch[i]));
+      } else {
+        ++expired_;
+      }
     }
-    expired_ += batch.size() - failed.size();
     batch = std::move(failed);
     if (why) co_await pause_after(*why);
   }
@@ -137,6 +162,8 @@ kj::Promise<void> TermTimers::pause_after(const Error& why) {
 Task<Result<void>> TermTimers::advance(std::chrono::nanoseconds by) {
   if (!is_stopped_) look();  // an interruption before this call must not undo it
   clock_.advance(by);
+  for (auto& [due, undone] : std::exchange(retries_, {}))
+    retries_.emplace(due - by, std::move(undone));
   written_.raise();
   if (!is_stopped_) co_await settled_.wait();
   if (is_stopped_) co_return fail(ErrorCode::kNotActive, "the term has ended while timers expired");

@@ -3,11 +3,13 @@
 // without timers has no such object.
 //
 // Threads: the event loop's.
-// Errors:  an expiry that cannot be written is tried again, and problem() says why.
+// Errors:  an expiry that cannot be written is tried again, and problem() says why. An expiry
+//          that was undone is tried again after a growing pause (R157).
 #pragma once
 
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,6 +60,9 @@ class TermTimers {
   std::chrono::nanoseconds look();
   void note_delay(Countdown::Time delay, bool calls_overlap);
   void take_deadlines(Countdown::Time wall, std::vector<Countdown::Taken>& batch);
+  bool is_in_state(const Expiry& expiry) const;
+  void try_again_later(Countdown::Taken undone);
+  void take_retries(std::vector<Countdown::Taken>& batch);
   Task<void> commit(std::vector<Countdown::Taken> batch);
   kj::Promise<void> pause_after(const Error& why);
 
@@ -66,6 +71,7 @@ class TermTimers {
   const Term term_;
   LeaseClock clock_;
   std::list<Countdown> sets_;
+  std::multimap<std::chrono::nanoseconds, Countdown::Taken> retries_;  // by their time
   bool is_writing_ = false;
   bool is_stopped_ = false;
   Countdown::Time delay_{0};  // the longest of a lease in the present spell of delays

@@ -18,10 +18,16 @@ constexpr std::uint16_t kVersion = 1;
 // The bits in the number of a greeting's head.
 constexpr std::uint64_t kGreetingMark = 1;
 constexpr std::uint64_t kGreetingOfReplica = 2;
+constexpr std::uint64_t kGreetingKnowsSkips = 4;
 // The bits in the number of a Directory's head. The first three offer calls and watches, the large
 // window for calls, and repeating watches. Each replica sets all three, and a client needs them.
 constexpr std::uint64_t kOffers = 1 | 2 | 8;
 constexpr std::uint64_t kOfPassedCalls = 4;
+constexpr std::uint64_t kTakesNames = 16;
+// In the form of an entry: its digest and its submitter come before its bytes.
+constexpr std::uint32_t kEntryHasName = 0x100;
+// In the code of an error: its cause is kSkipped.
+constexpr std::uint64_t kErrorOfSkip = 1;
 constexpr std::uint64_t kLastReport = 1;  // in the number of the head of a Heartbeat
 constexpr std::uint64_t kFurtherReport = 2;
 constexpr std::size_t kWord = 8;
@@ -58,7 +64,7 @@ struct BatchHead {
 };
 struct EntryHead {
   SubmissionId id;
-  Entry::Form form = Entry::Form::kWhole;
+  std::uint32_t form = 0;
   std::uint32_t size = 0;
 };
 struct AnswersHead {
@@ -126,7 +132,14 @@ class MessageWriter {
     out_.reserve(size);
     put(BatchHead{batch.reign, batch.round, batch.entries.size()});
     for (const Entry& entry : batch.entries) {
-      put(EntryHead{entry.id, entry.form, entry.size});
+      const bool has_name = !entry.submitter.empty() || entry.digest != 0;
+      put(EntryHead{entry.id,
+                    static_cast<std::uint32_t>(entry.form) | (has_name ? kEntryHasName : 0),
+                    entry.size});
+      if (has_name) {
+        put(std::uint64_t{entry.digest});
+        put_text(entry.submitter);
+      }
       put_padded(as_text(entry.bytes));
     }
   }
@@ -200,7 +213,10 @@ class MessageWriter {
     put_padded(bytes);
   }
   void put_error(const Error& error) {
-    put_result({.txid = {}, .error = static_cast<std::uint32_t>(error.code())}, error.text());
+    put_result({.txid = {},
+                .code = error.cause() == ErrorCause::kSkipped ? kErrorOfSkip : 0,
+                .error = static_cast<std::uint32_t>(error.code())},
+               error.text());
   }
 
   std::string out_;
@@ -229,10 +245,18 @@ class MessageReader {
     Batch batch{head.reign, head.round, {}};
     if (is_good()) batch.entries.reserve(head.entries);
     while (is_good() && batch.entries.size() < head.entries) {
-      const auto entry = take<EntryHead>();
+      const auto fixed = take<EntryHead>();
+      Entry entry{fixed.id, static_cast<Entry::Form>(fixed.form & ~kEntryHasName), fixed.size, {}};
       require(entry.form <= Entry::Form::kLeftOut, "a transaction has an unknown form");
-      const Bytes bytes = take_padded(entry.form == Entry::Form::kWhole ? entry.size : 0);
-      batch.entries.push_back({entry.id, entry.form, entry.size, bytes});
+      if ((fixed.form & kEntryHasName) != 0) {
+        const auto digest = take<std::uint64_t>();
+        entry.digest = static_cast<std::uint32_t>(digest);
+        entry.submitter = as_text(take_padded(take<std::uint64_t>()));
+        require(digest <= INT32_MAX && (digest != 0 || !entry.submitter.empty()),
+                "a transaction has bad fields");
+      }
+      entry.bytes = take_padded(entry.form == Entry::Form::kWhole ? entry.size : 0);
+      batch.entries.push_back(entry);
     }
     return batch;
   }
@@ -333,9 +357,10 @@ class MessageReader {
     const auto head = take<ResultHead>();
     std::string bytes(as_text(take_padded(head.size)));
     if (head.error == kNoError) return Committed{head.txid, {head.code, std::move(bytes)}};
-    require(head.error <= UINT8_MAX && head.txid.value == 0 && head.code == 0,
+    require(head.error <= UINT8_MAX && head.txid.value == 0 && head.code <= kErrorOfSkip,
             "an error has bad fields");
-    return fail(static_cast<ErrorCode>(head.error & UINT8_MAX), std::move(bytes));
+    return fail(static_cast<ErrorCode>(head.error & UINT8_MAX), std::move(bytes),
+                head.code == kErrorOfSkip ? ErrorCause::kSkipped : ErrorCause::kNone);
   }
 
   Bytes rest_;
@@ -357,7 +382,8 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
     head.number = answers->repeats;
   }
   if (const auto* directory = std::get_if<Directory>(&message))
-    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0);
+    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0) |
+                  (directory->takes_names ? kTakesNames : 0);
   if (kind == Kind::kHello || kind == Kind::kQueryHello) head.number |= kGreetingMark;
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
     head.number = beat->report->more_follows ? kFurtherReport : kLastReport;
@@ -446,6 +472,7 @@ Result<Message> decode_with_head(const StreamMessage& received) {
   if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
     if ((head.number & kOffers) != kOffers) return fail(peer_is_too_old("the replica"));
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
+    directory->takes_names = (head.number & kTakesNames) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =
@@ -459,11 +486,15 @@ void send(StreamChannel& channel, const Message& message) {
 }
 
 void greet(StreamChannel& channel, const Message& hello, bool is_replica) {
-  send_numbered(channel, hello, is_replica ? kGreetingOfReplica : 0);
+  send_numbered(channel, hello, kGreetingKnowsSkips | (is_replica ? kGreetingOfReplica : 0));
 }
 
 bool has_mark_of_greeting(const StreamMessage& first) {
   return (first.head.number & kGreetingMark) != 0;
+}
+
+bool knows_skips(const StreamMessage& first) {
+  return (first.head.number & kGreetingKnowsSkips) != 0;
 }
 
 bool claims_to_be_replica(const StreamMessage& first) {

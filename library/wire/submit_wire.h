@@ -56,6 +56,9 @@ struct Entry {
   Bytes bytes;  // empty unless the form is kWhole
   // It has no residue (U18). The flag travels in the StreamHead.
   bool is_exact = false;
+  // A replica sends these two only to a leader that takes names.
+  std::string_view submitter{};
+  std::uint32_t digest = 0;  // the RequestDigest of one that is left out
 };
 
 struct Batch {
@@ -156,6 +159,7 @@ struct Directory {
   bool serves_both = false;
   // The replica passes calls on to the leader. The flag travels in the StreamHead.
   bool passes_calls = false;
+  bool takes_names = false;  // see Entry; the same
   bool operator==(const Directory&) const = default;
 };
 
@@ -189,6 +193,8 @@ void send_without_copy(StreamChannel& channel, std::uint64_t number,
                        std::shared_ptr<const Answer> answer);
 // As send() of a Hello or a QueryHello, with the claim that the sender is a replica.
 void greet(StreamChannel& channel, const Message& hello, bool is_replica = false);
+// False for 0.8.0, which would give the number of a skipped transaction to its next one.
+bool knows_skips(const StreamMessage& first);
 bool claims_to_be_replica(const StreamMessage& first);
 // Each greeting has a mark, but for the probe of the tools of 0.8.0, which expects no Directory.
 bool has_mark_of_greeting(const StreamMessage& first);

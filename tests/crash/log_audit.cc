@@ -8,6 +8,7 @@
 #include "fsimage/image_directory.h"
 #include "journal/local/local_journal.h"
 #include "library/replica/options.h"
+#include "library/state/replay_facts.h"
 #include "tests/crash/replica_process.h"
 
 namespace varve {
@@ -45,8 +46,10 @@ Task<std::string> audit_log(LocalJournal& journal, const Entries& state) {
 
 Task<std::string> audit_image(ImageDirectory& images, TxId txid, const Entries& state) {
   DigestLedger ledger;
-  auto loaded =
-      co_await images.load(txid, [&ledger](ImageSource& source) { return ledger.load(source); });
+  ReplayFacts facts(ledger);
+  auto loaded = co_await images.load(txid, [&](ImageSource& source) {
+    return facts.load(source).and_then([&] { return ledger.load(source); });
+  });
   if (!loaded)
     co_return fmt::format("loading the image of txid {}: {}", txid.value, loaded.error().text());
   auto finished = ledger.finish_load();

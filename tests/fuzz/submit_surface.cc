@@ -111,11 +111,12 @@ void play_submitter(Bytes bytes) {
     return Result<View>(View(TxId{4}, state.freeze()));
   };
   FuzzedReplica runner(state, views);
-  SubmitContext ground{.standing = [] { return kSeedStanding; },
-                       .remembered = [](const SubmissionId&) { return std::nullopt; },
-                       .queue = queue,
-                       .queries = runner,
-                       .machine = state};
+  SubmitContext ground{
+      .standing = [] { return kSeedStanding; },
+      .remembered = [](const SubmissionId&, RequestDigest) { return std::nullopt; },
+      .queue = queue,
+      .queries = runner,
+      .machine = state};
   IoThreads loop(the_world().seams());
   std::atomic<SessionThread::Time> oldest_wait;
   SessionThread thread(ground, std::make_shared<IoLink>(loop, IoThreads::kLoop), oldest_wait);

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "library/state/idempotency_keys.h"
+#include "tests/golden/old_rules.h"
 #include "tests/golden/slips.h"
 #include "tests/library/books.h"
 #include "tests/library/crew.h"
@@ -128,7 +130,6 @@ TEST_F(GoldenProgram, guards_1_has_the_checksum_of_a_plain_state_machine) {
 
 TEST_F(GoldenProgram, guards_1_has_the_replies_of_a_machine_without_checksums) {
   copy("guards1/replies");
-  options_.stop_on_suspicion = true;
   EXPECT_THAT(open(kBuildOf<PlainSum<PlainRules{.refuses_large = true}>>),
               HasSubstr("in its replies"));
   ASSERT_EQ(open(kBuildOf<PlainSum<PlainRules{}>>), "");
@@ -174,6 +175,62 @@ TEST_F(GoldenSlips, an_image_of_0_6_0_needs_a_key_function_that_does_not_throw) 
   copy("9b9d6849/index_throws_with_image");
   EXPECT_THAT(keys(), HasSubstr("an index of items throws"));
   EXPECT_EQ(keys<false>(), "b;a;");
+}
+
+TEST_F(GoldenProgram, R151_a_log_of_0_8_0_replays_by_the_old_rules) {
+  const std::pair<std::string, std::string> logs[] = {
+      {"loop", "1=51 2=55 3=60 "},    {"has_more", "3=60 "},
+      {"wide_key", "2=25 3=60 "},     {"move", "2=1 3=60 "},
+      {"nested", "1=-29 2=25 3=60 "}, {"turned_page", "1=1 2=25 3=160 "},
+      {"lease", "1=1 2=26 3=60 "},    {"renew", "1=1001 2=26 3=60 "}};
+  for (const auto& [verb, result] : logs) {
+    std::filesystem::remove_all(data_);
+    copy("b2a65316/" + verb);
+    for (const bool finalizes : {true, false}) {  // the second start has a log of both versions
+      std::filesystem::remove_all(data_ + "/images");
+      old_rules::Items state;
+      const auto engine = Engine::open(options_, state).value();
+      EXPECT_TRUE(!finalizes || engine->finalize_upgrade()) << verb;
+      engine->inspect([&, &expected = result] { EXPECT_EQ(state.text(), expected); });
+    }
+  }
+}
+
+TEST_F(GoldenProgram, R151_the_new_rules_begin_when_the_upgrade_is_finalized) {
+  copy("b2a65316/turned_page");
+  old_rules::Items state;
+  const auto engine = Engine::open(options_, state).value();
+  const auto text_after = [&](const std::string& verb) {
+    const bool is_done = engine->submit(crew::request(verb, "", (1LL << 32) + 2)).get().has_value();
+    std::string text;
+    engine->inspect([&] { text = state.text(); });
+    return is_done ? text : "refused; " + text;
+  };
+  EXPECT_EQ(text_after("nested"), "1=-29 2=25 3=160 ");
+  ASSERT_TRUE(engine->finalize_upgrade());
+  for (const char* verb : {"nested", "move", "turned_page"})
+    EXPECT_EQ(text_after(verb), "refused; 1=-29 2=25 3=160 ") << verb;
+  EXPECT_EQ(text_after("wide_key"), "1=-29 2=25 3=160 ");
+  EXPECT_EQ(text_after("loop"), "1=-19 2=35 3=160 ");
+  EXPECT_EQ(text_after("has_more"), "");
+}
+
+TEST_F(GoldenProgram, level_6_has_names_checksums_keys_and_a_skip) {
+  copy("level6");
+  for (const char* images : {"/images", "/no_images"}) {
+    options_.image_directory = data_ + images;
+    crew::Crew state;
+    const auto engine = Engine::open(options_, state).value();
+    engine->inspect([&state] { EXPECT_EQ(crew::text_of(state.items), "a=1 ann=2 b=3 "); });
+    const SubmissionId key{{Uuid{6, 6}, kBirthOfKey}, 1};
+    EXPECT_EQ(engine->submit(key, crew::request("put", "a", 1)).get().value().txid, TxId{3});
+    EXPECT_EQ(engine->submit(key, crew::request("put", "a", 9)).get().error().code(),
+              ErrorCode::kOutOfOrder);
+  }
+  options_.image_directory = data_ + "/no_images";
+  crew::Crew changed;
+  changed.probes().on_apply = [&changed] { changed.items.put(crew::Item::Reader()); };
+  EXPECT_THAT(Engine::open(options_, changed).error().text(), HasSubstr("\"items\""));
 }
 
 TEST_F(GoldenProgram, the_repeats_in_a_log_of_0_2_0_count_once_for_all_readers) {

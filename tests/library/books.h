@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "tests/library/poison.h"
 #include "tests_ha/books1.capnp.h"
 #include "tests_ha/books2.capnp.h"
 #include "varve/record_state.h"
@@ -54,6 +55,7 @@ class BooksOf final : public RecordState<Operation>, public Books {
 
   Versions versions() const override { return build_.versions; }
   bool keeps_unknown_fields() const override { return build_.keeps_unknown_fields; }
+  Result<void> finish_load() override { return poison_.rebuild(), RecordMaps::finish_load(); }
   void upgrade(std::uint32_t to) override { add(to == 2 ? 1 : 0); }
 
   using RecordState<Operation>::apply;
@@ -61,7 +63,7 @@ class BooksOf final : public RecordState<Operation>, public Books {
     if (operation.isStatement()) return {7, std::string(operation.getStatement(), 's')};
     if (operation.isPoison() && !build_.is_mended) {
       on_poison();
-      throw std::domain_error("poison");
+      poison_.strike("poison");
     }
     if (operation.isPoison()) add(1000);
     if constexpr (kIsNew) {
@@ -94,6 +96,7 @@ class BooksOf final : public RecordState<Operation>, public Books {
   }
 
   const BooksBuild build_;
+  Poison poison_{*this};
   std::optional<Map> loans_;
   std::optional<Map> accounts_;
 };

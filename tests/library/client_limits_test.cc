@@ -20,7 +20,8 @@ namespace {
 
 struct LeaderOfFirstJobs {
   explicit LeaderOfFirstJobs(const std::string& journal)
-      : replica(Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, state).value()) {
+      : replica(Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, state.machine())
+                    .value()) {
     replica->lead().value();
   }
   std::unique_ptr<Client> connect() const {
@@ -48,10 +49,10 @@ TEST(NewerClient, U18_an_older_leader_refuses_a_new_field_of_a_union) {
     };
     if (i % 3 == 0) client->submit(newer, done);
     if (i % 3 == 1) client->submit(job_with_retries(0), done);
-    if (i % 3 == 2) client->submit(newer.bytes(), done);  // plain bytes prove nothing
+    if (i % 3 == 2) client->submit(newer.bytes(), done);
   }
   for (std::size_t i = 0; i < taken.size(); ++i)
-    EXPECT_EQ(taken[i].get_future().get(), i % 3 != 0) << i;
+    EXPECT_EQ(taken[i].get_future().get(), i % 3 == 1) << i;
   const Result<Committed> refused = client->submit(newer, Within{std::chrono::minutes(1)});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kRefused);

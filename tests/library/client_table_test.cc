@@ -21,7 +21,7 @@ class ClientTableTest : public ::testing::Test {
   Result<Committed> take(ClientTable& table, const SubmissionId& id, const std::string& data = "") {
     last_ = last_.next();
     if (auto answer = table.answer(id)) return *answer;
-    table.note(id, last_, {last_.value, data});
+    table.note(id, last_, {last_.value, data}, {});
     return Committed{last_, {last_.value, data}};
   }
   Result<Committed> take(const SubmissionId& id, const std::string& data = "") {
@@ -76,11 +76,11 @@ TEST_F(ClientTableTest, the_last_64_answers_are_kept_whole) {
   EXPECT_EQ(take(call(1, 99))->txid, TxId{99});
 }
 
-TEST_F(ClientTableTest, one_that_an_operator_skipped_uses_up_its_number) {
+TEST_F(ClientTableTest, a_skipped_transaction_uses_up_its_number) {
   ASSERT_TRUE(take(call(1, 1)));
   last_ = last_.next();
-  table_.note_skipped(call(1, 2), last_);
-  EXPECT_EQ(refusal(call(1, 2)), ErrorCode::kExpired);
+  table_.note_skipped(call(1, 2), last_, "a bug", {});
+  EXPECT_EQ(refusal(call(1, 2)), ErrorCode::kRefused);
   EXPECT_TRUE(take(call(1, 3)));
 }
 

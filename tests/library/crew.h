@@ -5,14 +5,17 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <stdexcept>
 #include <string>
 
+#include "tests/library/poison.h"
 #include "tests_ha/crew.capnp.h"
 #include "varve/calls.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
 #include "varve/timers.h"
+#include "varve/transient.h"
 
 namespace varve::crew {
 
@@ -50,10 +53,17 @@ class Crew : public RecordState<Request, Request> {
   Timers timers;                            // an expiry raises the rank of its key
   Calls<Request> calls{*this, std::bind_front(&Crew::answer, this)};
   SubmitterRule<Request> rule{*this, check_name};
-  mutable std::atomic<int> queries{0};
-  mutable std::atomic<int> nameless_queries = 0;
-  std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
-  std::function<void()> on_apply = [] {};
+
+  Poison poison{*this};
+  Result<void> finish_load() override { return poison.rebuild(), RecordState::finish_load(); }
+
+  struct Probes {
+    std::atomic<int> queries = 0;
+    std::atomic<int> nameless_queries = 0;
+    std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
+    std::function<void()> on_apply = [] {};
+  };
+  Probes& probes() const { return **probes_; }
 
   std::int64_t rank_of(const std::string& key) const {
     return items.find(key).value_or(Item::Reader()).getRank();
@@ -63,12 +73,11 @@ class Crew : public RecordState<Request, Request> {
     const Item::Reader item = order.getItem();
     const std::chrono::milliseconds time(item.getRank());
     Result<void> done;
-    on_apply();
+    probes().on_apply();
     if (order.getVerb() == "put") items.put(item);
     if (order.getVerb() == "erase") items.erase(item.getKey());
-    if (order.getVerb() == "lease") done = timers.set_lease(item.getKey(), time);
-    if (order.getVerb() == "deadline")
-      done = timers.set_at(item.getKey(), transaction_time(*this) + time);
+    if (order.getVerb() == "lease") timers.set_lease(item.getKey(), time);
+    if (order.getVerb() == "deadline") timers.set_at(item.getKey(), transaction_time(*this) + time);
     if (order.getVerb() == "cancel") timers.cancel(item.getKey());
     if (order.getVerb() == "renew") done = timers.renew(item.getKey());
     if (order.getVerb() == "renew" && done) items.put(item);
@@ -78,14 +87,17 @@ class Crew : public RecordState<Request, Request> {
     stamp.change([this](Item::Builder last) {
       last.setRank(transaction_time(*this).time_since_epoch().count());
     });
+    if (order.getVerb() == "own")
+      items.put(item, [this](Item::Builder own) { own.setKey(submitter_of(*this)); });
+    if (order.getVerb() == "bug" || order.getVerb() == "rollback") fail_late(order);
     return {.data = done ? "" : done.error().text()};
   }
 
   Reply query(const StateView& view, Request::Reader question) const override {
-    ++queries;
+    ++probes().queries;
     const Item::Reader item = question.getItem();
     const auto verb = question.getVerb();
-    if (verb == "hook") return {.code = on_read(view)};
+    if (verb == "hook") return {.code = probes().on_read(view)};
     if (verb == "live") return {.code = items.size()};
     if (verb == "live index") return {.code = by_rank.size()};
     if (verb == "live value") return {.data = stamp.get().getKey()};
@@ -94,7 +106,7 @@ class Crew : public RecordState<Request, Request> {
                   kj::runCatchingExceptions([this] { (void)items.size(); }) == nullptr ? 0U : 1U};
     if (verb == "has") return {.code = items.in(view).contains(item.getKey()) ? 1U : 0U};
     if (verb == "careless") throw std::runtime_error(text_of(items.in(view).all()));
-    if (verb == "mine") nameless_queries += caller_of_query().empty() ? 1 : 0;
+    if (verb == "mine") probes().nameless_queries += caller_of_query().empty() ? 1 : 0;
     if (verb == "mine") return {.data = text_of(items.in(view).starting_with(caller_of_query()))};
     if (verb == "last") return {.data = text_of(items.in(view).all().reversed().first(2))};
     if (verb == "rank") return {.data = text_of(by_rank.in(view).equal_to(item.getRank()))};
@@ -103,15 +115,25 @@ class Crew : public RecordState<Request, Request> {
   }
 
  private:
+  const Transient<std::unique_ptr<Probes>> probes_{*this, std::make_unique<Probes>()};
+
+  void fail_late(Request::Reader order) {
+    items.put(order.getItem());
+    timers.set_lease(order.getItem().getKey(), std::chrono::milliseconds(1));
+    if (order.getVerb() == "bug") throw std::domain_error("a bug");
+    throw Rollback({.code = 7});
+  }
+
   void expire(const std::string& key) {
-    if (key == "poison") throw std::domain_error(key);
+    if (key == "poison") poison.strike(key);
+    if (key == "bug") throw std::domain_error(key);
     items.put(request("", key, rank_of(key) + 1).root<Request>().getItem());
   }
 
   // The code says whether the lease is renewed. The data has the caller, and counts this term's
   // calls.
   Result<Reply> answer(Call& call, Request::Reader message) const {
-    if (message.getVerb() == "hook") return Reply{.code = on_read(call.view())};
+    if (message.getVerb() == "hook") return Reply{.code = probes().on_read(call.view())};
     if (message.getVerb() == "put")
       return call.reign().submit(MessageBytes(message)).get().map([](const Committed& done) {
         return done.reply;

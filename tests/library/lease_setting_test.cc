@@ -30,9 +30,9 @@ class LeaseSetting : public ReplicaHosts {
   }
 };
 
-TEST_F(LeaseSetting, a_new_journal_has_the_base_level_and_two_seconds) {
+TEST_F(LeaseSetting, a_new_journal_has_the_newest_level_and_two_seconds) {
   start();
-  EXPECT_EQ(configuration().level, kBaseLevel);
+  EXPECT_EQ(configuration().level, newest_level());
   EXPECT_EQ(configuration().lease_ms, 0u);
   EXPECT_EQ(lease_of(configuration()), seconds(2));
 }
@@ -68,7 +68,7 @@ TEST_F(LeaseSetting, the_shortest_one_deposes_nobody_when_the_nodes_start_again)
   start({.lease = milliseconds(300)});
   rest(seconds(2));
   for (unsigned node = 1; node <= 3; ++node) cluster_.kill(node);
-  work(seconds(3));
+  work(milliseconds(600));  // a second would end the term (R159)
   cluster_.start_all();
   work(seconds(2));
   EXPECT_EQ(reigns(), 1u);

@@ -84,8 +84,7 @@ class MemberImagesTest : public ::testing::Test {
     images.set_holders(kj::mv(holders));
     LedgerMachine ledger;
     LiveState state(ledger);
-    const SkippedTransactions none;
-    const auto loaded = world.wait(load_newest_image(seams, images, *journal, state, none));
+    const auto loaded = world.wait(load_newest_image(seams, images, *journal, state));
     return loaded ? "loaded" : std::string(to_string(loaded.error().code()));
   }
   // The same with the images of the nodes, after `meanwhile`.

@@ -16,7 +16,7 @@ class MemoryRules : public ::testing::Test, public CrewHosts {
   // The next transaction works on 100 records of 100 kB, and the later ones do not.
   void change_all(const std::string& verb, std::int64_t rank = 0) {
     for (const auto& one : states)
-      one->on_apply = [&crew = *one, verb, rank, is_done = false]() mutable {
+      one->probes().on_apply = [&crew = *one, verb, rank, is_done = false]() mutable {
         for (int i = 0; i < 100 && !is_done; ++i) {
           const std::string key = std::to_string(i) + std::string(100'000, 'k');
           if (verb == "put")
@@ -69,7 +69,7 @@ TEST_F(MemoryRules, the_status_has_the_size_of_each_map) {
 
 class LargeAnswers : public MemoryRules {
  protected:
-  LargeAnswers() { commit("put", "b" + std::string(kMib, 'x')); }
+  LargeAnswers() { EXPECT_TRUE(commit("put", "b" + std::string(kMib, 'x'))); }
 
   // Each reader sends one request, and reads nothing.
   void ask(int readers, submit_wire::Queries::Kind kind) {
@@ -101,7 +101,7 @@ TEST_F(LargeAnswers, Q11_have_a_bound_for_all_connections) {
 }
 
 TEST_F(LargeAnswers, Q11_leave_room_for_smaller_ones) {
-  commit("put", "c" + std::string(kMib / 2, 'x'));
+  EXPECT_TRUE(commit("put", "c" + std::string(kMib / 2, 'x')));
   ask(60, submit_wire::Queries::Kind::kQuery);
   const Result<Answer> small = answer_of([this](QueryCompletion done) {
     client->ask({crew::request("page", "c"), Latest(), std::move(done)});
@@ -185,7 +185,7 @@ TEST_F(LargeAnswers, Q11_reach_a_watch_whole) {
               [&](const Result<Answer>& answer) { sizes.push_back(answer->reply.data.size()); },
               {});
   pass(1s);
-  commit("put", "b");
+  EXPECT_TRUE(commit("put", "b"));
   pass(1s);
   EXPECT_THAT(sizes, ::testing::ElementsAre(kMib + 4, kMib + 8));
 }

@@ -84,6 +84,7 @@ class ByNotes : public TwoByNotes, public ::testing::WithParamInterface<std::str
     const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
     all_[0].submit("lost");
     all_[0].settle();
+    all_.rest(std::chrono::seconds(2));  // for the record of checksums
     if (is_store)
       all_.store().objects = older;
     else
@@ -343,13 +344,16 @@ TEST_F(NotesInStore, R92_a_standby_that_reads_no_note_does_not_depose_the_leader
 
 TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
   for (const bool reads_work : {false, true}) {
+    const std::size_t leader = all_.leader();
+    const std::size_t roles = all_[1 - leader].roles.size();
     fail_calls([&](const auto& call) { return !reads_work || call.verb == call.kOverwrite; });
     all_.rest(2 * kNoteLease);
-    fail_calls([&](const auto& call) { return is_from(0, call); });  // it connects later
+    fail_calls([&](const auto& call) { return is_from(leader, call); });  // it connects later
     all_.rest(kNoteLease / 2);
+    EXPECT_THAT(all_[1 - leader].roles, SizeIs(roles));
     all_.store().before = nullptr;
-    all_.rest(kNoteLease);
-    EXPECT_THAT(all_[1].roles, IsEmpty());
+    all_.rest(3 * kNoteLease);
+    ASSERT_NE(all_.leader(), NoteReplicas::kNobody);
   }
 }
 

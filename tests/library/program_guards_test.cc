@@ -5,7 +5,6 @@
 #include "library/state/record_tap.h"
 #include "tests/library/books_replicas.h"
 #include "tests/library/jobs.h"
-#include "tests/library/sim_submitters.h"
 #include "varve/state_check.h"
 
 namespace varve {
@@ -29,15 +28,6 @@ class GuardedReplicas : public BooksReplicas {
   std::string refusal_of_start(const BooksBuild& build) {
     const Result<void> started = try_start(a(), build);
     return started ? text_of_error(a().lead()) : started.error().text();
-  }
-  void stop_on_suspicion() {
-    for (auto& one : all_) one->options.stop_on_suspicion = true;
-  }
-  void expect_suspicion(BooksReplica& one, const std::string& text) {
-    rest();
-    EXPECT_TRUE(world().log_contains(text));
-    EXPECT_THAT(one.core().status().suspicions, ::testing::ElementsAre(HasSubstr(text)));
-    EXPECT_EQ(one.core().status().failure, "");
   }
   void run_job(BooksReplica& leader) {
     commit(leader, queued_job());
@@ -136,24 +126,18 @@ TEST_P(GuardedStart, R100_so_does_a_copy_in_apply_that_no_schema_has_checked) {
   EXPECT_EQ(a().submit(job_with_retries()).value().reply.data, job_with_retries());
 }
 
-TEST_P(GuardedStart, R100_the_leader_takes_residue_and_a_new_field_reads_zero) {
+TEST_P(GuardedStart, R100_the_leader_refuses_residue_because_it_may_be_a_newer_field) {
   restart(kBuildOf<FirstJobs>);
-  commit(a(), make_message<jobs::FirstChange>([](auto root) {
-           root.initChange().initPut().setId(1);
-           root.getChange().setFinish(1);
-         }));
-  EXPECT_TRUE(check_message<jobs::FirstChange>(as_bytes(job_with_residue())));
-  commit(a(), job_with_residue());
-  expect_suspicion(a(), "set before another");
-  restart(kBuildOf<JobsWithRetries>);
-  expect_balances(1);
+  EXPECT_THAT(text_of_error(a().submit(job_with_residue())), HasSubstr("build that struct anew"));
+  EXPECT_THAT(text_of_error(a().submit(job_with_retries())), HasSubstr("newer schema"));
+  expect_balances(0);
 }
 
 TEST_P(GuardedUpgrade, R81_residue_hides_no_field_that_is_not_in_force) {
   start_all(kBuildOf<FirstJobs>);
   run_job(a());
   restart(kBuildOf<JobsWithRetries>);
-  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("active schema"));
+  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("newer schema"));
   expect_balances(1);
 }
 
@@ -220,10 +204,9 @@ class CarelessJobs final : public FirstJobs {
 };
 
 TEST_P(GuardedStart, R81_no_override_turns_off_a_check) {
-  stop_on_suspicion();
   restart(kBuildOf<CarelessJobs>);
-  for (const std::string& bytes : {std::string("this is no Change......."), std::string(),
-                                   finished_job() + std::string(8, '\0'), job_with_residue()})
+  for (const std::string& bytes :
+       {std::string("this is no Change......."), std::string(), job_with_residue()})
     EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("submitting a transaction"));
   run_job(a());
   ASSERT_TRUE(a().checkpoint());
@@ -264,7 +247,6 @@ TEST(MadeMessage, goes_into_the_map_of_its_type_only) {
 }
 
 TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refuses) {
-  stop_on_suspicion();
   start_all(kBuildOf<FirstSum>);
   commit(a(), "21");
   restart(kBuildOf<DoublingSum>);
@@ -281,36 +263,7 @@ TEST_P(GuardedUpgrade, R101_an_old_build_stops_before_an_operation_that_it_refus
   expect_balances(42);
 }
 
-TEST(OutdatedBuild, R101_it_leads_only_when_no_other_replica_can) {
-  SimCluster cluster(1, 3, 4);
-  SimWorld& world = cluster.world();
-  cluster.start_all();
-  cluster.format();
-  const auto start = [&](const char* host, StateMachine& program, bool is_old) {
-    auto server = std::make_unique<SimServer>(world.machine(host), cluster.url());
-    server->program = &program;
-    server->options.build = is_old ? "old" : "new";
-    server->roles.priority = is_old ? 10 : 1;
-    EXPECT_TRUE(world.wait(server->start()));
-    world.run_for(std::chrono::seconds(8));
-    return server;
-  };
-  std::array<DoublingSum, 2> newer;
-  FirstSum older;
-  auto first = start("rm1", newer[0], false);
-  first->submit("double");
-  const auto outdated = start("rm2", older, true);
-  auto second = start("rm3", newer[1], false);
-  first = nullptr;
-  world.run_for(std::chrono::seconds(8));
-  EXPECT_TRUE(second->leads());
-  second = nullptr;
-  world.run_for(std::chrono::seconds(8));
-  EXPECT_TRUE(outdated->leads());
-}
-
 TEST_P(GuardedStart, R101_a_build_does_not_validate_its_own_log) {
-  stop_on_suspicion();
   restart(kBuildOf<FirstSum>);
   commit(a(), "double");  // these replicas submit without validate()
   commit(a(), "1");
@@ -323,7 +276,6 @@ TEST_P(GuardedStart, R101_a_build_does_not_validate_its_own_log) {
 }
 
 TEST_P(GuardedStart, R86_the_replies_show_a_changed_rule) {
-  stop_on_suspicion();
   restart(kBuildOf<FirstSum>);
   commit(a(), "1");
   ASSERT_TRUE(a().checkpoint());
@@ -335,31 +287,41 @@ TEST_P(GuardedStart, R86_the_replies_show_a_changed_rule) {
   expect_balances(902);
 }
 
-TEST_P(GuardedStart, R104_other_replies_are_only_reported) {
-  restart(kBuildOf<FirstSum>);
-  commit(a(), "900");
-  restart(kBuildOf<PlainSum<PlainRules{.refuses_large = true}>>);
-  expect_suspicion(a(), "in its replies");
+// It has no notes of its own.
+TEST_P(GuardedStart, R156_a_new_host_stops_at_a_changed_rule) {
+  restart({});
+  commit(a(), books::deposit(900));
+  rest();
+  a().kill();
+  const BooksBuild changed{.refuses_in_any_version = true};
+  const Result<void> started = try_start(b(), changed);
+  rest();
+  EXPECT_THAT(started ? text_of_error(b().lead()) : started.error().text(),
+              HasSubstr("\"accounts\""));
+  ASSERT_TRUE(try_start(b(), {}));
 }
 
-TEST_P(GuardedUpgrade, R104_a_refusal_by_validate_is_only_reported_and_the_others_hear_it) {
-  start_all(kBuildOf<FirstSum>);
-  commit(a(), "double");  // these replicas submit without validate()
-  commit(a(), "1");
-  expect_suspicion(b(), "no such operation");
+TEST_P(GuardedStart, R156_a_change_that_one_start_has_accepted_holds_for_all) {
+  restart({});
+  commit(a(), books::deposit(900));
+  rest();
+  const BooksBuild changed{.refuses_in_any_version = true};
+  a().options.accept_changed_replay = true;
+  restart(changed);
+  commit(a(), books::deposit(1));
+  rest();
+  a().kill();
+  start(b(), changed);
+  lead(b());
   expect_balances(1);
-  const std::vector<wire::ReplicaInfo> others = static_cast<LeaderOwner&>(a().core()).others();
-  ASSERT_EQ(others.size(), 2U);
-  EXPECT_EQ(others[0].program.suspicions, b().core().status().suspicions);
 }
 
-TEST_P(GuardedStart, R104_a_readable_message_need_not_be_canonical) {
+TEST_P(GuardedStart, a_readable_message_need_not_be_canonical) {
   restart(kBuildOf<CarelessJobs>);
   for (const char* bytes : {"this is no Change.......", ""})
     EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("it is no message"));
   commit(a(), queued_job());
   commit(a(), finished_job() + std::string(8, '\0'));
-  expect_suspicion(a(), "not in canonical form");
   expect_balances(1);
 }
 
@@ -371,9 +333,8 @@ TEST_P(GuardedUpgrade, R81_a_newer_standby_forwards_no_field_that_looks_like_res
 }
 
 // What the producers throw when a transaction comes between the freeze and them.
-std::string failure_of_late_image(StateMachine& machine,
-                                  const std::shared_ptr<Suspicions>& suspicions) {
-  const auto [take_samples, declare] = freeze_with_samples(machine, suspicions);
+std::string failure_of_late_image(StateMachine& machine) {
+  const auto [take_samples, declare] = freeze_with_samples(machine, true);
   take_samples();
   machine.apply(TxId{1}, as_bytes(std::string("1")));
   SectionPlan plan;
@@ -388,15 +349,10 @@ std::string failure_of_late_image(StateMachine& machine,
 }
 
 TEST(ImageProof, R102_an_image_of_a_later_state_fails) {
-  const auto suspicions = std::make_shared<Suspicions>();
   FirstSum good;
-  EXPECT_EQ(failure_of_late_image(good, suspicions), "");
-  EXPECT_FALSE(suspicions->has(Suspicion::kChangedView));
+  EXPECT_EQ(failure_of_late_image(good), "");
   SharingSum bad;
-  EXPECT_EQ(failure_of_late_image(bad, suspicions), "");
-  EXPECT_TRUE(suspicions->has(Suspicion::kChangedView));
-  suspicions->set_stops(true);
-  EXPECT_THAT(failure_of_late_image(bad, suspicions), HasSubstr("changed since freeze()"));
+  EXPECT_THAT(failure_of_late_image(bad), HasSubstr("changed since freeze()"));
 }
 
 TEST_P(GuardedStart, R102_an_image_that_loads_another_state_is_passed_over) {
@@ -412,8 +368,12 @@ TEST_P(GuardedStart, R102_an_image_that_loads_another_state_is_passed_over) {
 
 TEST(StateCheck, passes_good_programs) {
   EXPECT_EQ(text_of_error(check_state_machine<FirstSum>({"1", "double", "900"})), "");
-  EXPECT_EQ(text_of_error(check_state_machine<FirstJobs>({queued_job(), finished_job()})), "");
-  EXPECT_EQ(text_of_error(check_state_machine<CarelessJobs>({"text", queued_job()})), "");
+  EXPECT_EQ(text_of_error(check_state_machine([] { return std::make_unique<FirstJobs>(); },
+                                              {queued_job(), finished_job()})),
+            "");
+  EXPECT_EQ(text_of_error(check_state_machine([] { return std::make_unique<CarelessJobs>(); },
+                                              {"text", queued_job()})),
+            "");
   EXPECT_THAT(text_of_error(check_state_machine<FirstSum>({"double"})),
               HasSubstr("no transaction has passed"));
 }

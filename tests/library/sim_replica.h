@@ -92,6 +92,8 @@ class SimReplica {
     return world_.wait(replica_->close());
   }
 
+  TxId last_write;  // that was acknowledged
+
   ReplicaCore& core() { return replica_->core(); }
   Status status() const { return replica_->status(); }
   Result<Epoch> lead() { return world_.wait(core().lead()); }
@@ -108,6 +110,7 @@ class SimReplica {
   void submit(std::string transaction) {
     ++under_way_;
     Engine::Completion done = [this, transaction](const Result<Committed>& result) {
+      if (result) last_write = result->txid;
       --under_way_;
       if (on_reply) on_reply(transaction, result);
       if (!result) errors.push_back(result.error());

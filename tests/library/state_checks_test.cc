@@ -111,7 +111,8 @@ TEST_F(StateChecksTest, history_9_nothing_is_purged_for_the_image_of_a_damaged_m
   SimReplica& damaged = maker();
   damaged.ledger().damage_memory();
   const TxId made = checkpoint();
-  const TxId disputed = made.previous();  // then the active replica asked again
+  // Then came a record of checksums, and the active replica asked again.
+  const TxId disputed = made.previous().previous();
   const Digest right = leader().core().checked().state;
   for (unsigned node = 1; node <= 3; ++node) {
     EXPECT_EQ(log_start(node), before) << node;

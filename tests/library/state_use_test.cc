@@ -8,10 +8,14 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "tests/library/crew.h"
+#include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "varve/log_reader.h"
+#include "varve/named_client.h"
 #include "varve/state_check.h"
 
 namespace varve {
@@ -25,7 +29,7 @@ class StateUse : public ::testing::Test {
  protected:
   static Options options() {
     const ::testing::TestInfo& test = *::testing::UnitTest::GetInstance()->current_test_info();
-    return {.journal = fmt::format("memory:{}", test.name()), .log = [](auto, auto) {}};
+    return {.journal = fmt::format("memory:{:.40}", test.name()), .log = [](auto, auto) {}};
   }
   void start(const Options& given = options(), const ReplicaOptions& roles = {}) {
     replica_ = Replica::start(given, roles, state_).value();
@@ -48,7 +52,9 @@ class StateUse : public ::testing::Test {
            refuses([this] { (void)state_.timers.set_lease("w", 1h); });
   }
   void nest_changes() {
-    state_.on_apply = [this] { state_.stamp.change([this](auto) { state_.stamp.set({}); }); };
+    state_.probes().on_apply = [this] {
+      state_.stamp.change([this](auto) { state_.stamp.set({}); });
+    };
   }
 
   crew::Crew state_;
@@ -65,7 +71,9 @@ TEST_F(StateUse, R116_only_the_log_changes_a_state_that_an_engine_has) {
   replica_->submit(crew::request("", ""),
                    [&](const auto&) { in_completion.set_value(refusals()); });
   EXPECT_EQ(in_completion.get_future().get(), 3);
-  state_.on_apply = [this] { EXPECT_EQ(std::async([this] { return refusals(); }).get(), 0); };
+  state_.probes().on_apply = [this] {
+    EXPECT_EQ(std::async([this] { return refusals(); }).get(), 0);
+  };
   ASSERT_TRUE(commit("", ""));
   ASSERT_TRUE(replica_->close());
   EXPECT_EQ(refusals(), 0);
@@ -75,7 +83,7 @@ TEST_F(StateUse, R116_active_changes_nothing_while_an_apply_runs) {
   std::promise<void> applying;
   std::promise<int> tried;
   const std::shared_future<int> result = tried.get_future();
-  state_.on_apply = [&] { applying.set_value(), result.wait(); };
+  state_.probes().on_apply = [&] { applying.set_value(), result.wait(); };
   const auto active = [&](const Reign& reign) {
     reign.submit(crew::request("", ""), [](const auto&) {});
     applying.get_future().wait();
@@ -111,33 +119,109 @@ TEST_F(StateUse, R116_holds_for_the_maps_of_a_machine_with_timers) {
   EXPECT_THROW(state.inner.items.erase("a"), std::logic_error);
 }
 
-TEST_F(StateUse, R123_a_slip_is_a_suspicion) {
+TEST_F(StateUse, R151_a_change_within_its_own_change_costs_the_transaction) {
   nest_changes();
   start();
-  ASSERT_TRUE(commit("", ""));
-  EXPECT_THAT(replica_->status().suspicions, ElementsAre(HasSubstr("\"stamp\" was changed")));
+  const Error refusal = commit("put", "a").error();
+  EXPECT_EQ(refusal.cause(), ErrorCause::kSkipped);
+  EXPECT_THAT(refusal.text(), HasSubstr("within the function of its own change()"));
+  EXPECT_EQ(replica_->status().failure, "");
+  EXPECT_EQ(replica_->status().skips.count, 1U);
 }
 
-TEST_F(StateUse, R123_with_stop_on_suspicion_a_slip_is_not_acknowledged) {
-  Options strict = options();
-  strict.stop_on_suspicion = true;
-  nest_changes();
-  start(strict);
-  EXPECT_FALSE(commit("", ""));
-  EXPECT_THAT(replica_->status().failure, HasSubstr("\"stamp\" was changed"));
+TEST_F(StateUse, R151_a_timer_that_cannot_be_set_costs_the_transaction) {
+  start();
+  EXPECT_THAT(commit("lease", "w", 0).error().text(), HasSubstr("1 ms"));
+  EXPECT_FALSE(commit("deadline", std::string(Timers::kKeyBytesMax + 1, 'k')));
+  EXPECT_EQ(replica_->status().timers.count, 0U);
 }
 
-TEST_F(StateUse, R123_a_wrong_page_of_a_view_is_reported_and_stops_nothing) {
-  Options strict = options();
-  strict.stop_on_suspicion = true;
-  start(strict);
-  ASSERT_TRUE(commit("put", "b"));
-  std::shared_ptr<const StateView> view;
-  replica_->inspect([&] { view = state_.freeze(); });
-  const auto page = state_.items.in(*view).all().after("a").reversed().first(1);
-  EXPECT_EQ((*page.begin()).getKey(), "b");
-  EXPECT_TRUE(commit("put", "c"));
-  EXPECT_THAT(replica_->status().suspicions, ElementsAre(HasSubstr("reversed().after(key)")));
+TEST_F(StateUse, R160_a_view_shows_each_write_whose_completion_was_called) {
+  start();
+  for (int rank = 1; rank <= 300; ++rank) {
+    std::promise<std::int64_t> seen;
+    replica_->submit(crew::request("put", "a", rank), [&](const auto& /*done*/) {
+      const auto item = state_.items.in(*replica_->view().state()).find("a");
+      seen.set_value(item.value_or(crew::Item::Reader()).getRank());
+    });
+    ASSERT_EQ(seen.get_future().get(), rank);
+    ASSERT_TRUE(commit("put", "b", rank));
+    ASSERT_EQ(state_.items.in(*replica_->view().state()).find("b")->getRank(), rank);
+  }
+}
+
+TEST_F(StateUse, apply_and_a_log_reader_get_the_name_of_the_submitter) {
+  const TempDirectory directory;
+  Options own = options();
+  own.journal = "file://" + directory.path("journal");
+  own.create_if_missing = true;
+  own.segment_bytes_max = own.disk_reserve_bytes = 1U << 20;
+  start(own);
+  ASSERT_TRUE(open_client_named(*replica_, "ann").value()->submit(crew::request("own", "", 1)));
+  ASSERT_TRUE(commit("own", "", 2));
+  replica_->inspect([this] { EXPECT_EQ(crew::text_of(state_.items), "=2 ann=1 "); });
+  const auto reader = LogReader::open({.journal = own.journal}).value();
+  EXPECT_EQ(reader->next(1min).value().front().submitter, "ann");
+  replica_.reset();
+}
+
+TEST_F(StateUse, a_query_has_the_time_of_the_last_transaction_after_the_load_of_an_image) {
+  start();
+  ASSERT_TRUE(commit("put", "a"));
+  ASSERT_TRUE(replica_->checkpoint());
+  replica_.reset();
+  crew::Crew state;
+  state.probes().on_read = [&state](const StateView& view) {
+    return transaction_time(state).time_since_epoch().count() == state.stamp.in(view).getRank();
+  };
+  const auto replica = Replica::start(options(), {}, state).value();
+  ASSERT_TRUE(replica->lead());
+  EXPECT_EQ(
+      open_client_named(*replica, "ann").value()->query(crew::request("hook", ""))->reply.code, 1U);
+}
+
+template <typename Member>
+struct CrewWith : crew::Crew {
+  Member member{};
+};
+
+TEST_F(StateUse, a_start_refuses_a_member_that_no_image_holds) {
+  struct InThePadding final : RecordState<crew::Item> {
+    Reply apply(TxId /*txid*/, crew::Item::Reader /*item*/) override { return {.code = ++next}; }
+    std::uint8_t next = 0;
+    RecordValue<crew::Item> value{*this, "value"};
+  };
+  const auto expect_refused = [](auto&& state) {
+    EXPECT_THAT(Engine::open(options(), state).error().text(), HasSubstr("varve::Transient<T>"));
+    EXPECT_THAT(Replica::start(options(), {}, state).error().text(), HasSubstr("no image holds"));
+  };
+  expect_refused(CrewWith<bool>());
+  expect_refused(CrewWith<std::vector<int>>());
+  expect_refused(InThePadding());
+  EXPECT_FALSE(check_state_machine<CrewWith<int>>({crew::request("put", "a")}));
+}
+
+TEST_F(StateUse, R150_an_undo_rebuilds_a_transient_member_that_the_transaction_has_touched) {
+  struct Counting final : crew::Crew {
+    Reply apply(TxId txid, crew::Request::Reader order) override {
+      if (order.getItem().getRank() > 0) ++*count;
+      Crew::apply(txid, order);
+      return {.code = *std::as_const(count)};
+    }
+    Result<void> finish_load() override { return *count = items.size(), ++*loads, Result<void>(); }
+    Transient<std::size_t> count{*this};
+    Transient<int> loads{*this};
+  } state;
+  const auto engine = Engine::open(options(), state).value();
+  const auto code_of = [&](const char* verb, const char* key, int rank) {
+    return engine->submit(crew::request(verb, key, rank)).get().value().reply.code;
+  };
+  EXPECT_EQ(code_of("put", "a", 1), 1U);
+  const int loads = *std::as_const(state.loads);
+  EXPECT_EQ(code_of("rollback", "b", 0), 7U);
+  EXPECT_EQ(*std::as_const(state.loads), loads);
+  EXPECT_EQ(code_of("rollback", "b", 1), 7U);
+  EXPECT_EQ(code_of("put", "c", 1), 2U);
 }
 
 struct NamedMap : RecordState<crew::Item> {
@@ -149,51 +233,36 @@ struct NamedMap : RecordState<crew::Item> {
   RecordMap<crew::Item, &crew::Item::Reader::getKey> items;
 };
 
-TEST_F(StateUse, a_new_journal_refuses_a_wrong_or_repeated_name_of_a_map) {
+TEST_F(StateUse, a_new_journal_refuses_a_repeated_name_of_a_map) {
+  NamedMap state("value");
+  EXPECT_THAT(Engine::open(options(), state).error().text(), HasSubstr("\"value\""));
+  EXPECT_THAT(Replica::start(options(), {}, state).error().text(), HasSubstr("\"value\""));
+}
+
+TEST_F(StateUse, an_image_holds_a_map_of_any_name) {
   for (const std::string& name :
-       std::vector<std::string>{"runningJobs", "value", std::string(65, 'n')}) {
-    NamedMap state(name);
-    const auto engine = Engine::open(options(), state);
-    ASSERT_FALSE(engine) << name;
-    EXPECT_THAT(engine.error().text(), HasSubstr('"' + name + '"'));
-    const auto replica = Replica::start(options(), {}, state);
-    ASSERT_FALSE(replica) << name;
-    EXPECT_THAT(replica.error().text(), HasSubstr('"' + name + '"'));
+       std::vector<std::string>{"runningJobs", "varve_answers", "", "\xff", std::string(65, 'n')}) {
+    Options own = options();
+    own.journal += std::to_string(name.size());
+    NamedMap first(name);
+    auto engine = Engine::open(own, first).value();
+    ASSERT_TRUE(engine->submit(make_message<crew::Item>([](auto one) { one.setKey("a"); })).get());
+    const TxId image = engine->checkpoint().value();
+    engine.reset();
+    NamedMap second(name);
+    engine = Engine::open(own, second).value();
+    EXPECT_EQ(engine->status().checkpoint.last_txid, image);
+    engine->inspect([&] { EXPECT_TRUE(second.items.contains("a")) << name; });
+    engine.reset();
   }
 }
 
-TEST_F(StateUse, the_name_of_a_section_of_varve_is_only_reported) {
-  NamedMap state("varve_answers");
-  EXPECT_THAT(Engine::open(options(), state).value()->status().suspicions,
-              ElementsAre(HasSubstr("\"varve_answers\"")));
+TEST_F(StateUse, a_start_refuses_the_record_of_a_constructor) {
+  state_.items.put(crew::Item::Reader());
+  EXPECT_THAT(Engine::open(options(), state_).error().text(), HasSubstr("in reset()"));
 }
 
-TEST_F(StateUse, a_stored_log_starts_under_a_wrong_name_and_the_program_is_told) {
-  NamedMap right("running_jobs");
-  NamedMap wrong("runningJobs");
-  Options strict = options();
-  strict.stop_on_suspicion = true;
-  auto engine = Engine::open(strict, right).value();
-  ASSERT_TRUE(engine->submit(make_message<crew::Item>([](auto item) { item.setKey("a"); })).get());
-  engine.reset();
-  engine = Engine::open(strict, wrong).value();
-  EXPECT_THAT(engine->status().suspicions, ElementsAre(HasSubstr("\"runningJobs\", so no image")));
-  engine->inspect([&] { EXPECT_TRUE(wrong.items.contains("a")); });
-}
-
-TEST_F(StateUse, R123_a_start_tells_of_the_record_of_a_constructor) {
-  Options strict = options();
-  strict.stop_on_suspicion = true;
-  crew::Crew other;
-  for (crew::Crew* one : {&state_, &other}) one->items.put(crew::Item::Reader());
-  const auto refused = Engine::open(strict, other);
-  ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().text(), HasSubstr("put them in reset()"));
-  start();
-  EXPECT_THAT(replica_->status().suspicions, ElementsAre(HasSubstr("\"items\"")));
-}
-
-TEST(StateCheck, R123_fails_at_a_slip) {
+TEST(StateCheck, fails_at_a_slip) {
   const auto failure = [](const std::function<void(crew::Crew&)>& prepare) {
     const auto make = [&prepare] {
       auto state = std::make_unique<crew::Crew>();
@@ -205,27 +274,27 @@ TEST(StateCheck, R123_fails_at_a_slip) {
   };
   EXPECT_THAT(failure([](crew::Crew& state) { state.stamp.set({}); }), HasSubstr("in reset()"));
   EXPECT_THAT(failure([](crew::Crew& state) {
-                state.on_apply = [&state] {
+                state.probes().on_apply = [&state] {
                   state.stamp.change([&](auto) { state.stamp.set({}); });
                 };
               }),
-              HasSubstr("inner change is lost"));
+              HasSubstr("would lose the inner"));
 }
 
 struct CrewOfVersions : crew::Crew {
-  Versions versions() const override { return {1, newest}; }
-  std::uint32_t newest = 1;
+  Versions versions() const override { return {1, *newest}; }
+  Transient<std::uint32_t> newest{*this, 1U};
 };
 
 TEST_F(StateUse, a_query_and_a_call_have_the_version_and_the_time_of_their_view) {
   CrewOfVersions state;
   ASSERT_TRUE(Engine::open(options(), state).value()->submit(crew::request("", "")).get());
-  state.newest = 2;
+  *state.newest = 2;
   const auto replica = Replica::start(options(), {}, state).value();
   ASSERT_TRUE(replica->lead());
   std::atomic<int> begun = 0;
   std::promise<void> upgrading;
-  state.on_read = [&, upgraded = upgrading.get_future().share()](const StateView& view) {
+  state.probes().on_read = [&, upgraded = upgrading.get_future().share()](const StateView& view) {
     ++begun;
     upgraded.wait();
     EXPECT_EQ(transaction_time(state).time_since_epoch().count(), state.stamp.in(view).getRank());

@@ -235,7 +235,7 @@ TEST_F(SubmissionRules, U5_a_leader_that_is_cut_off_refuses_no_number) {
 TEST_F(SubmissionRules, U19_only_the_second_of_two_submissions_is_marked) {
   start();
   server(1).submit_as({{kByHand, {}}, 1}, "a");
-  server(2).submit_as({{kByHand, {}}, 1}, "b");
+  server(2).submit_as({{kByHand, {}}, 1}, "a");
   wait_for(server(2), 1);
   EXPECT_THAT(server(1).repeats, ElementsAre(false));
   EXPECT_THAT(server(2).repeats, ElementsAre(true));

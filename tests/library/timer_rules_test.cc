@@ -22,7 +22,7 @@ class TimerRules : public ::testing::Test, public CrewHosts {
   std::size_t standby() { return (leader() + 1) % 3; }
   void slow_down_apply() {
     for (const std::size_t host : {0U, 1U, 2U})
-      states.at(host)->on_apply = [this, host] { machine(host).compute_for(50ms); };
+      states.at(host)->probes().on_apply = [this, host] { machine(host).compute_for(50ms); };
   }
   void slow_down_commits() {
     for (const unsigned node : {1U, 2U, 3U})
@@ -31,7 +31,7 @@ class TimerRules : public ::testing::Test, public CrewHosts {
 };
 
 TEST_F(TimerRules, R105_a_renewal_keeps_the_lease_and_is_not_logged) {
-  commit("lease", "w", 3000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
   pass(1s);
   const TxId before = servers.at(leader())->replica().core().applied();
   for (int i = 0; i < 5; ++i) {
@@ -44,7 +44,7 @@ TEST_F(TimerRules, R105_a_renewal_keeps_the_lease_and_is_not_logged) {
 }
 
 TEST_F(TimerRules, R105_a_leader_without_its_lease_renews_nothing) {
-  commit("lease", "w", 3000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
   cut_from_nodes(leader());
   pass(500ms);
   EXPECT_FALSE(state().timers.renew("w"));
@@ -52,7 +52,7 @@ TEST_F(TimerRules, R105_a_leader_without_its_lease_renews_nothing) {
 }
 
 TEST_F(TimerRules, R106_a_new_term_gives_the_duration_and_one_election_timeout) {
-  commit("lease", "w", 3000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
   pass(2s);
   for (const std::size_t host : {0U, 1U, 2U}) kill(host);
   pass(12s);
@@ -62,7 +62,7 @@ TEST_F(TimerRules, R106_a_new_term_gives_the_duration_and_one_election_timeout) 
 }
 
 TEST_F(TimerRules, R107_a_leader_that_was_frozen_begins_again) {
-  commit("lease", "w", 3000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
   pass(2s);
   SimMachine& frozen = machine(leader());
   frozen.suspend();
@@ -84,7 +84,7 @@ TEST_F(TimerRules, R107_calls_that_wait_or_are_turned_away_hold_the_clock_back) 
 }
 
 TEST_F(TimerRules, R107_no_lease_expires_while_any_replica_turns_callers_away) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   for (SharedWithHttp& port : http) {
     for (int i = 0; i < 5; ++i, pass(1s)) port.load.turn_away();
     EXPECT_TRUE(renews("w"));
@@ -93,14 +93,14 @@ TEST_F(TimerRules, R107_no_lease_expires_while_any_replica_turns_callers_away) {
 }
 
 TEST_F(TimerRules, R107_a_fleet_that_returns_slowly_keeps_its_leases) {
-  commit("leases", "", 3000);
+  EXPECT_TRUE(commit("leases", "", 3000));
   kill(leader());
   for (int i = 0; i < 20; ++i, pass(500ms)) EXPECT_TRUE(renews(std::to_string(i)));
   EXPECT_LT(until_expired("20"), 6s);
 }
 
 TEST_F(TimerRules, R107_a_dead_worker_expires_although_callers_always_wait) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   const Time began = now();
   for (; state().rank_of("w") == 0 && now() < began + 3min; pass(1s)) http[0].load.turn_away();
   EXPECT_NEAR((now() - began) / 1s, 122, 1);
@@ -108,7 +108,7 @@ TEST_F(TimerRules, R107_a_dead_worker_expires_although_callers_always_wait) {
 
 TEST_F(TimerRules, R107_the_leader_tells_how_late_leases_end_and_which_replica_is_the_cause) {
   ServingReplica& leading = servers.at(leader())->replica();
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   for (int i = 0; i < 10; ++i, pass(1s)) http.at(standby()).load.turn_away();
   EXPECT_THAT(leading.core().lease_delay(),
               ::testing::HasSubstr("on " + name_of(standby()) + ", connections wait at its HTTP"));
@@ -121,7 +121,7 @@ TEST_F(TimerRules, R107_the_leader_tells_how_late_leases_end_and_which_replica_i
 
 TEST_F(TimerRules, R107_the_leader_tells_of_overlapping_calls_once_they_delay_a_lease) {
   ReplicaCore& leading = servers.at(leader())->replica().core();
-  commit("lease", "w", 5000);
+  EXPECT_TRUE(commit("lease", "w", 5000));
   leading.set_call_load([this, began = now()] { return CallLoad{.overlap_age = now() - began}; },
                         nullptr);
   pass(4s);
@@ -136,7 +136,7 @@ TEST_F(TimerRules, R107_no_lease_expires_while_the_thread_of_a_port_is_busy) {
   thread.clock().jump(machine(standby()).clock().now() - thread.clock().now());
   kj::Own<Listener> listener = world().wait(thread.network().listen("thread:1"));
   const auto watching = http.at(standby()).load.watch(thread.clock(), *listener);
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   thread.suspend();
   pass(20s);
   thread.resume();
@@ -144,7 +144,7 @@ TEST_F(TimerRules, R107_no_lease_expires_while_the_thread_of_a_port_is_busy) {
 }
 
 TEST_F(TimerRules, R107_no_lease_expires_while_a_standby_with_callers_is_frozen) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   ASSERT_TRUE(answer_of([&](QueryCompletion done) {
     servers.at(standby())->replica().query_from_here(
         {{crew::request("", "w"), Latest(), std::move(done), true}});
@@ -155,7 +155,7 @@ TEST_F(TimerRules, R107_no_lease_expires_while_a_standby_with_callers_is_frozen)
 }
 
 TEST_F(TimerRules, R119_a_slow_apply_causes_no_election_and_calls_are_answered) {
-  commit("lease", "w", 3000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
   ReplicaCore& core = servers.at(leader())->replica().core();
   const std::optional<Epoch> term = core.reign();
   slow_down_apply();
@@ -167,14 +167,14 @@ TEST_F(TimerRules, R119_a_slow_apply_causes_no_election_and_calls_are_answered) 
   }
   EXPECT_EQ(core.reign(), term);
   EXPECT_EQ(client->results.size(), 201U);
-  EXPECT_THAT(core.program().suspicions, ::testing::ElementsAre(::testing::HasSubstr("50 ms")));
+  EXPECT_THAT(core.program().warnings, ::testing::ElementsAre(::testing::HasSubstr("50 ms")));
   pass(61s);
-  EXPECT_TRUE(core.program().suspicions.empty());
+  EXPECT_TRUE(core.program().warnings.empty());
 }
 
 TEST_F(TimerRules, R119_the_leader_takes_only_what_it_can_apply_soon) {
   slow_down_apply();
-  for (int i = 0; i < 5; ++i) commit("put", "x");
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(commit("put", "x"));
   SimServer& leading = *servers.at(leader());
   for (int i = 0; i < 100; ++i) client->submit(crew::request("put", "x"));
   pass(100ms);
@@ -187,7 +187,7 @@ TEST_F(TimerRules, R119_the_leader_takes_only_what_it_can_apply_soon) {
 }
 
 TEST_F(TimerRules, R108_the_timers_of_a_term_end_with_it) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   pass(850ms);
   const std::size_t old = leader();
   cut_from_nodes(old);  // its leader lease lasts until it has framed the expiry
@@ -209,7 +209,7 @@ TEST_F(TimerRules, R108_the_timers_of_a_term_end_with_it) {
 }
 
 TEST_F(TimerRules, R109_an_expiry_misses_a_timer_that_was_set_again) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   pass(800ms);
   slow_down_commits();
   // A client's write would delay the expiry (R107).
@@ -222,7 +222,7 @@ TEST_F(TimerRules, R109_an_expiry_misses_a_timer_that_was_set_again) {
 }
 
 TEST_F(TimerRules, R110_no_renewal_follows_a_submitted_expiry) {
-  commit("lease", "w", 1000);
+  EXPECT_TRUE(commit("lease", "w", 1000));
   pass(800ms);
   slow_down_commits();
   pass(350ms);
@@ -231,7 +231,7 @@ TEST_F(TimerRules, R110_no_renewal_follows_a_submitted_expiry) {
 }
 
 TEST_F(TimerRules, R111_a_deadline_expires_once_in_spite_of_failovers) {
-  commit("deadline", "d", 4500);
+  EXPECT_TRUE(commit("deadline", "d", 4500));
   for (int second = 1; second <= 8; ++second) {
     start(leader());
     pass(1s);
@@ -242,11 +242,11 @@ TEST_F(TimerRules, R111_a_deadline_expires_once_in_spite_of_failovers) {
 }
 
 TEST_F(TimerRules, R112_writes_pass_between_batches_of_expiries) {
-  commit("leases", "", 1000);
+  EXPECT_TRUE(commit("leases", "", 1000));
   kill(leader());
   EXPECT_TRUE(renews("2999"));
   until([this] { return state().timers.size() < 2900; });
-  commit("put", "x");
+  EXPECT_TRUE(commit("put", "x"));
   EXPECT_GT(state().timers.size(), 0U);
   EXPECT_LT(until([this] { return state().items.size() == 3001; }), 100ms);
 }
@@ -265,14 +265,14 @@ TEST_F(TimerRules, R112_a_term_renews_timers_that_it_has_not_read_yet) {
 TEST_F(TimerRules, R113_a_due_timer_is_committed_within_100_ms) {
   for (const int ms : {1, 30, 777, 2500})
     for (const std::string kind : {"lease", "deadline"}) {
-      commit(kind, kind + std::to_string(ms), ms);
+      EXPECT_TRUE(commit(kind, kind + std::to_string(ms), ms));
       EXPECT_NEAR(until_expired(kind + std::to_string(ms)) / 1ms, ms + 45, 55) << kind;
     }
 }
 
 TEST_F(TimerRules, R116_a_call_or_a_query_changes_nothing) {
-  commit("put", "a", 1);
-  commit("lease", "w", 60'000);
+  EXPECT_TRUE(commit("put", "a", 1));
+  EXPECT_TRUE(commit("lease", "w", 60'000));
   crew::Crew& live = state();
   const std::vector<std::function<void()>> changes{
       [&] { live.items.put(crew::Item::Reader()); },
@@ -286,7 +286,7 @@ TEST_F(TimerRules, R116_a_call_or_a_query_changes_nothing) {
       [&] { live.timers.cancel("w"); },
       [&] { live.reset(); }};
   for (const auto& change : changes) {
-    live.on_read = [&change](const StateView&) {
+    live.probes().on_read = [&change](const StateView&) {
       return kj::runCatchingExceptions(change) == nullptr ? 0U : 1U;
     };
     const std::string hook = crew::request("hook", "");
@@ -305,17 +305,17 @@ TEST_F(TimerRules, R116_a_call_or_a_query_changes_nothing) {
 }
 
 TEST_F(TimerRules, R117_a_renewal_in_apply_has_one_result_on_all_replicas) {
-  commit("lease", "w", 3000);
-  commit("deadline", "d", 60'000);
+  EXPECT_TRUE(commit("lease", "w", 3000));
+  EXPECT_TRUE(commit("deadline", "d", 60'000));
   for (int i = 0; i < 5; ++i, pass(2s))
-    for (const char* key : {"w", "d", "none"}) commit("renew", key, 7);
+    for (const char* key : {"w", "d", "none"}) EXPECT_TRUE(commit("renew", key, 7));
   for (const auto& one : states) EXPECT_EQ(crew::text_of(one->items), "w=7 ");
 }
 
 TEST_F(TimerRules, a_reset_in_apply_removes_the_timers_from_the_countdown) {
-  for (const char* verb : {"lease", "deadline", "reset"}) commit(verb, verb, 1000);
+  for (const char* verb : {"lease", "deadline", "reset"}) EXPECT_TRUE(commit(verb, verb, 1000));
   EXPECT_FALSE(renews("lease"));
-  commit("lease", "later", 3000);
+  EXPECT_TRUE(commit("lease", "later", 3000));
   until_expired("later");
   EXPECT_EQ(crew::text_of(state().items), "later=1 ");
 }
@@ -323,7 +323,7 @@ TEST_F(TimerRules, a_reset_in_apply_removes_the_timers_from_the_countdown) {
 TEST_F(TimerRules, a_program_without_the_set_stops_as_outdated) {
   const std::size_t other = (leader() + 1) % 3;
   start(other, "another");
-  commit("lease", "w", 10);
+  EXPECT_TRUE(commit("lease", "w", 10));
   pass(2s);
   EXPECT_THAT(servers.at(other)->replica().status().failure,
               ::testing::ContainsRegex("outdated.*no timers named \"crew\""));

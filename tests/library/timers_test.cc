@@ -21,6 +21,12 @@ std::int64_t expiries_of(Engine& engine, const crew::Crew& state, const std::str
   return count;
 }
 
+// A start sees no plain member behind this type. These tests watch their states through such
+// members.
+StateMachine& unchecked(StateMachine& state) {
+  return state;
+}
+
 TEST(TimersInAnEngine, follow_the_clock_of_a_test_through_an_image_and_a_restart) {
   crew::Crew state;
   auto engine = Engine::open({.journal = "memory:timers"}, state).value();
@@ -43,11 +49,11 @@ TEST(TimersInAnEngine, follow_the_clock_of_a_test_through_an_image_and_a_restart
 
 TEST(TimersInAnEngine, bad_input_changes_nothing) {
   crew::Crew state;
-  for (const auto& refused : {state.timers.set_lease("w", -1s),
-                              state.timers.set_lease("w", std::chrono::milliseconds::max()),
-                              state.timers.set_lease(std::string(1025, 'w'), 1s),
-                              state.timers.set_at("w", WallTime(-1s))})
-    EXPECT_EQ(refused.error().code(), ErrorCode::kInvalidArgument);
+  EXPECT_THROW(state.timers.set_lease("w", -1s), std::invalid_argument);
+  EXPECT_THROW(state.timers.set_lease("w", std::chrono::milliseconds::max()),
+               std::invalid_argument);
+  EXPECT_THROW(state.timers.set_lease(std::string(1025, 'w'), 1s), std::invalid_argument);
+  EXPECT_THROW(state.timers.set_at("w", WallTime(-1s)), std::invalid_argument);
   EXPECT_EQ(state.timers.size(), 0U);
   crew::Crew misnamed("My Timers");
   EXPECT_EQ(Engine::open({.journal = "memory:misnamed"}, misnamed).error().code(),
@@ -93,7 +99,9 @@ TEST(TimersInAnEngine, R111_deadlines_of_two_sets_expire_in_order_after_an_outag
         (i % 2 == 0 ? even : odd).set_at(std::to_string(i), WallTime(i * 1s));
     }
   } state;
-  ASSERT_TRUE(Engine::open({.journal = "memory:in_order"}, state).value()->advance_test_clock(1s));
+  ASSERT_TRUE(Engine::open({.journal = "memory:in_order"}, unchecked(state))
+                  .value()
+                  ->advance_test_clock(1s));
   EXPECT_EQ(state.expired.size(), 3000U);
   EXPECT_TRUE(std::ranges::is_sorted(state.expired));
 }
@@ -118,7 +126,8 @@ TEST(StateCheck, covers_expiries_and_reads_of_the_live_state) {
 TEST(CallsAndWatches, work_on_many_threads_and_end_with_their_owners) {
   crew::Crew state;
   auto replica =
-      Replica::start({.journal = "memory:calls"}, {.listen = "127.0.0.1:0"}, state).value();
+      Replica::start({.journal = "memory:calls"}, {.listen = "127.0.0.1:0"}, unchecked(state))
+          .value();
   ASSERT_TRUE(replica->lead());
   auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
   ASSERT_TRUE(client->submit(crew::request("lease", "w", 1h / 1ms)));
@@ -168,7 +177,8 @@ TEST(CallsAndWatches, R107_a_lease_expires_while_a_call_runs) {
   } state;
   state.expired = &expiry;
   const auto replica =
-      Replica::start({.journal = "memory:slow_call"}, {.listen = "127.0.0.1:0"}, state).value();
+      Replica::start({.journal = "memory:slow_call"}, {.listen = "127.0.0.1:0"}, unchecked(state))
+          .value();
   ASSERT_TRUE(replica->lead());
   auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
   ASSERT_TRUE(client->submit(crew::request("", "")));
@@ -199,7 +209,8 @@ TEST(CallsAndWatches, R107_a_lease_waits_for_a_heartbeat_behind_the_lock_of_a_sl
     }
   } state;
   const auto replica =
-      Replica::start({.journal = "memory:locked_call"}, {.listen = "127.0.0.1:0"}, state).value();
+      Replica::start({.journal = "memory:locked_call"}, {.listen = "127.0.0.1:0"}, unchecked(state))
+          .value();
   ASSERT_TRUE(replica->lead());
   auto client = Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
   ASSERT_TRUE(client->submit(crew::request("", "")));
@@ -232,7 +243,7 @@ class WaitingCall : public ::testing::Test {
   bool keeps_lease(std::function<void(Call&)> in_call) {
     state_.in_call = std::move(in_call);
     const std::string name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
-    replica_ = Replica::start({.journal = "memory:" + name}, {}, state_).value();
+    replica_ = Replica::start({.journal = "memory:" + name}, {}, unchecked(state_)).value();
     replica_->lead().value();
     replica_->submit(crew::request("", "w")).get().value();
     std::promise<Result<Answer>> answer;
@@ -305,7 +316,8 @@ TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end)
     Reply apply(TxId /*txid*/, crew::Request::Reader /*order*/) override { return {}; }
   } state;
   const auto replica =
-      Replica::start({.journal = "memory:term_data"}, {.listen = "127.0.0.1:0"}, state).value();
+      Replica::start({.journal = "memory:term_data"}, {.listen = "127.0.0.1:0"}, unchecked(state))
+          .value();
   state.at_end = [&](void*) {
     role.set_value(std::async([&] { return replica->status(); }).get().role);
   };
@@ -318,7 +330,7 @@ TEST(CallsAndWatches, Q7_the_data_of_a_term_may_wait_for_the_replica_at_its_end)
 
 TEST(CallsAndWatches, W1_a_watch_sees_what_another_thread_reads_for_its_query) {
   crew::Crew state;
-  state.on_read = [&state](const StateView& view) {
+  state.probes().on_read = [&state](const StateView& view) {
     return std::async(std::launch::async, [&] { return state.by_rank.in(view).size(); }).get();
   };
   const auto replica = Replica::start({.journal = "memory:helper_thread"}, {}, state).value();

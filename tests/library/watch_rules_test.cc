@@ -29,7 +29,7 @@ class WatchRules : public ::testing::Test, public CrewHosts {
     pass(100ms);
   }
   void change(const std::string& verb, const std::string& key, std::int64_t rank) {
-    commit(verb, key, rank);
+    EXPECT_TRUE(commit(verb, key, rank));
     pass(100ms);
   }
 
@@ -50,21 +50,21 @@ TEST_F(WatchRules, W1_a_record_that_appears_in_an_empty_range_wakes_its_watch) {
 TEST_F(WatchRules, W1_other_records_and_equal_questions_cost_no_run) {
   change("put", "b", 1);
   for (int i = 0; i < 5; ++i) watch("page", "b");
-  state().queries = 0;
+  state().probes().queries = 0;
   for (const char* key : {"a", "c", "a", "c", "b"}) change("put", key, 2);
-  EXPECT_EQ(state().queries, 1);
+  EXPECT_EQ(state().probes().queries, 1);
   EXPECT_EQ(heard_.size(), 10U);
   watches_.kept.clear();
   change("put", "b", 3);
-  EXPECT_EQ(state().queries, 1);
+  EXPECT_EQ(state().probes().queries, 1);
 }
 
 TEST_F(WatchRules, W1_a_backward_page_wakes_only_for_its_own_records) {
   for (const char* key : {"b", "d", "f"}) change("put", key, 1);
   watch("last", "");
-  state().queries = 0;
+  state().probes().queries = 0;
   change("put", "a", 1);
-  EXPECT_EQ(state().queries, 0);
+  EXPECT_EQ(state().probes().queries, 0);
   change("put", "g", 1);
   change("put", "f", 2);
   change("erase", "g", 0);
@@ -74,7 +74,7 @@ TEST_F(WatchRules, W1_a_backward_page_wakes_only_for_its_own_records) {
 
 TEST_F(WatchRules, W1_a_query_that_reads_the_time_runs_after_each_transaction) {
   for (const auto& one : states)
-    one->on_read = [&crew = *one](const StateView&) {
+    one->probes().on_read = [&crew = *one](const StateView&) {
       return transaction_time(crew).time_since_epoch().count();
     };
   watch("hook", "");
@@ -93,9 +93,9 @@ TEST_F(WatchRules, W5_an_answer_that_depends_on_the_caller_is_not_shared) {
   watch("mine", "");
   watch("mine", "");
   pass(1s);
-  state().queries = 0;
+  state().probes().queries = 0;
   change("put", "rm4/a", 2);
-  EXPECT_EQ(state().queries, 1) << "the watches of one caller share a run";
+  EXPECT_EQ(state().probes().queries, 1) << "the watches of one caller share a run";
   kill(leader());
   change("put", "rm3/a", 3);
   pass(5s);
@@ -111,7 +111,7 @@ TEST_F(WatchRules, W5_each_run_has_the_name_of_a_watcher) {
   watch("mine", "");
   change("put", "rm4/a", 1);
   EXPECT_THAT(heard_, ElementsAre("", "rm4/a=1 "));
-  EXPECT_EQ(state().nameless_queries, 0);
+  EXPECT_EQ(state().probes().nameless_queries, 0);
 }
 
 TEST_F(WatchRules, Q13_only_a_reader_of_the_log_gets_the_text_of_an_exception) {
@@ -236,9 +236,9 @@ TEST_F(WatchRules, W6_a_watch_costs_nothing_at_the_replica_that_it_has_left) {
   pass(3500ms);
   world().network().heal_all(SimHeal::kDeliver);
   pass(2s);
-  state().queries = 0;
+  state().probes().queries = 0;
   change("put", "b", 1);
-  EXPECT_EQ(state().queries, 0);
+  EXPECT_EQ(state().probes().queries, 0);
   EXPECT_THAT(heard_, ElementsAre("", "b=1 "));
 }
 
@@ -250,9 +250,9 @@ TEST_F(WatchRules, W6_a_short_pause_of_the_replica_moves_no_watch) {
     pass(1s);
     pausing.resume();
   }
-  state().queries = 0;
+  state().probes().queries = 0;
   change("put", "b", 1);
-  EXPECT_EQ(state().queries, 1);
+  EXPECT_EQ(state().probes().queries, 1);
 }
 
 TEST_F(WatchRules, Q5_a_watch_ends_with_the_right_to_read) {

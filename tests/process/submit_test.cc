@@ -136,6 +136,7 @@ class WritingHosts : public ::testing::Test {
     Options options;
     options.journal = journal_;
     options.image_directory = directory_.path("judge");
+    options.accept_changed_replay = true;  // the hosts' program gives other replies
     ReplicaOptions roles;
     roles.name = "judge";
     roles.elector = ReplicaOptions::Elector::kCaller;

@@ -191,7 +191,6 @@ Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
 }
 
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) {
-  const bool has_level = kind_of(journal).traits().has_nodes;
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (!watch->has_heard_all()) co_await watch->when_news();
   const ReplicaFindings findings = watch->findings();
@@ -205,46 +204,12 @@ Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) 
     console.problem(newest.error());
     co_return;
   }
-  const wire::ProgramInfo& program = leader->info.program;
-  const std::uint32_t level = leader->info.level;
-  Result<std::string> finalized = std::string();
-  // An earlier run may have ended before the image of the version in force.
-  if (awaits_upgrade(program) || program.version > 1) {
-    const wire::ReplicaOrder order{wire::ReplicaOrder::Kind::kFinalizeUpgrade, force};
-    finalized = co_await give_order(console, *watch, *leader, order);
-    if (!finalized) co_return;
-  }
-  if (!has_level && finalized->empty()) {
+  const wire::ReplicaOrder order{wire::ReplicaOrder::Kind::kFinalizeUpgrade, force};
+  const Result<std::string> finalized = co_await give_order(console, *watch, *leader, order);
+  if (finalized && finalized->empty())
     console.out().write(
         fmt::format("there is nothing to finalize: the log has all that {} brings\n",
                     escaped(leader->info.name)));
-  }
-  if (!has_level) co_return;
-  if (level <= level_of(findings.configuration)) {
-    if (program.newest > program.version) co_return;  // the leader's answer has said all
-    console.out().write(
-        fmt::format("the log has feature version {}, the newest that release {} needs\n",
-                    level_of(findings.configuration), leader->info.version));
-    co_return;
-  }
-  const std::vector<std::string> unable = findings.who_cannot_read(level);
-  if (!unable.empty()) {
-    console.problem(
-        fmt::format("the log stays at feature version {}, since not all nodes and replicas support "
-                    "the next one:",
-                    level_of(findings.configuration)));
-    for (const std::string& line : unable) console.note(line);
-    co_return;
-  }
-  const Result<void> done =
-      co_await raise_level(console.seams(), findings.identity(), leader->node, level);
-  if (!done)
-    console.problem(done.error());
-  else
-    console.out().write(
-        fmt::format("the log has feature version {} now; a release that reads only lower feature "
-                    "versions cannot read it any more\n",
-                    level));
 }
 
 Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seconds timeout,

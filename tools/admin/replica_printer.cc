@@ -126,7 +126,7 @@ void print_json(JsonWriter& json, const ReplicaFindings& findings, const wire::R
   write_work(json, replica.background);
   write_health(json, replica);
   json.flag("can_take_over", findings.can_take_over(replica));
-  json.texts("suspicions", replica.program.suspicions);
+  json.texts("warnings", replica.program.warnings);
   json.end_object();
 }
 
@@ -139,8 +139,8 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
                           since_text(leader->info), escaped(takeover_text(findings))));
   if (leader != nullptr) print_program(out, findings, leader->info);
   for (const FoundReplica& replica : findings.replicas)
-    for (const std::string& text : replica.info.program.suspicions)
-      out.write(escaped(fmt::format("suspicion at {}: {}", replica.info.name, text)) + "\n");
+    for (const std::string& text : replica.info.program.warnings)
+      out.write(escaped(fmt::format("warning at {}: {}", replica.info.name, text)) + "\n");
   if (const std::string copies = redundancy_text(findings.redundancy()); !copies.empty())
     out.write(escaped(copies) + "\n");
   if (const std::uint32_t seconds = findings.configuration.pause_seconds; seconds > 0)

@@ -200,9 +200,9 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
   const ReplicaFindings& found = state.found;
   for (const FoundReplica& replica : found.replicas) {
     const wire::ReplicaInfo& info = replica.info;
-    for (const std::string& text : info.program.suspicions)
-      out.warning("suspicion", info.name, text,
-                  "check the program: see programming/change-your-program.md");
+    for (const std::string& text : info.program.warnings)
+      out.warning("program", info.name, text,
+                  "mend apply(): see programming/change-your-program.md");
     if (!info.readiness.lease_delay.empty())
       out.warning("leases", info.name, info.readiness.lease_delay,
                   "a dead worker is noticed so much later; the replicas' logs tell more");

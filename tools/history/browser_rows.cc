@@ -39,7 +39,7 @@ class LogRows {
     for (TransactionCursor one = frame.transactions(); left_ > 0 && one.next();) {
       const bool had_effect = !one.id() || repeats_.had_effect(*one.id());
       if (!options_.wants(one.txid())) continue;
-      if (!filter_.fits(header, one.txid(), one.bytes())) continue;
+      if (!filter_.fits(header, one)) continue;
       print(header, one, had_effect);
       --left_;
     }

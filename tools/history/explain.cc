@@ -38,6 +38,7 @@ struct RecordChange {
   TxId txid;
   std::optional<FrameHeader> frame;  // nullopt: the oldest state that is kept has the record
   std::vector<std::byte> transaction;
+  std::string submitter{};
 };
 
 class ChangePrinter {
@@ -200,7 +201,8 @@ const char* verb_of(const RecordChange& change) {
 bool ChangePrinter::wants(const RecordChange& change) const {
   if (!change.frame) return options_.where.empty();
   const RecordPrinter* records = schema_.printer(schema_.transaction_type(), options_.secrets);
-  return transaction_fits(options_.where, records, *change.frame, change.txid, change.transaction);
+  return transaction_fits(options_.where, records, *change.frame, change.txid, change.transaction,
+                          change.submitter);
 }
 
 void ChangePrinter::print(const RecordChange& change) {
@@ -213,6 +215,7 @@ void ChangePrinter::print(const RecordChange& change) {
     line["epoch"] = change.frame->epoch;
     line["time"] = to_utc(change.frame->wall_us);
     line["writer"] = index_.writer_of(Epoch{change.frame->epoch});
+    if (!change.submitter.empty()) line["submitter"] = change.submitter;
     line["operations"] = kind == FrameKind::kData ? schema_.operations_of(change.transaction)
                                                   : cause_in_record(kind, change.transaction);
   }
@@ -251,7 +254,8 @@ class RecordWatch {
     return ok();
   }
 
-  void look(TxId txid, const FrameHeader* frame = nullptr, Bytes transaction = {}) {
+  void look(TxId txid, const FrameHeader* frame = nullptr, Bytes transaction = {},
+            std::string_view submitter = {}) {
     for (Watched& record : records_) {
       const std::optional<Bytes> now = record.lookup.read();
       if (now && record.seen ? as_text(*now) == as_text(*record.seen) : !now && !record.seen)
@@ -259,7 +263,8 @@ class RecordWatch {
       RecordChange change{.key = record.key,
                           .record_type = record.lookup.record_type,
                           .txid = txid,
-                          .transaction = {transaction.begin(), transaction.end()}};
+                          .transaction = {transaction.begin(), transaction.end()},
+                          .submitter = std::string(submitter)};
       if (frame != nullptr) change.frame = *frame;
       if (now) change.after.emplace(now->begin(), now->end());
       change.before = std::exchange(record.seen, change.after);
@@ -340,7 +345,7 @@ Task<Result<void>> explain_records(KeptHistory& history, const LinkedState& stat
   CO_ASSIGN_OR_RETURN(const TxId base, co_await past.load(PastState::Base::kOldest));
   watch.look(base);
   const PastState::Applied look = [&](const FrameHeader& frame, const TransactionCursor& one) {
-    watch.look(one.txid(), &frame, one.bytes());
+    watch.look(one.txid(), &frame, one.bytes(), one.submitter());
   };
   CO_TRY(co_await past.advance(look));
   watch.print_held();

@@ -35,7 +35,7 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
     }
     case FrameKind::kSkip: {
       ASSIGN_OR_RETURN(const Skip skip, decode_skip(transactions.bytes()));
-      skipped_.emplace(skip.txid, header.first());
+      skipped_.emplace(skip.txid, KnownSkip{skip, header.first()});
       break;
     }
     case FrameKind::kData:
@@ -43,6 +43,7 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
     case FrameKind::kCheckpointMark:
     case FrameKind::kProgramVersion:
     case FrameKind::kExpiry:
+    case FrameKind::kChecksums:
       break;  // PastState applies these in their order
   }
   return ok();
@@ -65,8 +66,9 @@ std::vector<TxId> HistoryIndex::bases_in(LogStretch stretch) const {
   if (stretch.first == TxId{1}) bases.emplace_back();
   for (const auto& [txid, image] : images_) {
     // An image from between a transaction and the record that skips it may hold its effect (R49).
-    const bool holds_skipped = std::ranges::any_of(
-        skipped_, [at = txid](const auto& skip) { return skip.first <= at && at < skip.second; });
+    const bool holds_skipped = std::ranges::any_of(skipped_, [at = txid](const auto& skip) {
+      return skip.first <= at && at < skip.second.record;
+    });
     if (image.on_log && !holds_skipped && stretch.first <= txid.next() && txid <= stretch.last)
       bases.push_back(txid);
   }

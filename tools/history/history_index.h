@@ -9,6 +9,7 @@
 
 #include "editlog/format/control.h"
 #include "editlog/format/frame.h"
+#include "library/state/later_records.h"
 
 namespace varve {
 
@@ -39,6 +40,7 @@ class HistoryIndex {
   // Empty when the beginning of the epoch is purged.
   std::string writer_of(Epoch epoch) const;
   bool is_skipped(TxId txid) const { return skipped_.contains(txid); }
+  const Skip& skip_of(TxId txid) const { return skipped_.at(txid).skip; }
 
   // The states from which the log leads to `target`, oldest first. Each is the txid of an image,
   // or 0 for the empty state. Errors: kNotFound, with the txids that can be reached.
@@ -51,7 +53,7 @@ class HistoryIndex {
   std::vector<LogStretch> stretches_;
   std::map<TxId, KeptImage> images_;
   std::map<Epoch, std::string> writers_;
-  std::map<TxId, TxId> skipped_;  // with the record that says so
+  SkippedTransactions skipped_;
   SegmentStart opening_;
 };
 

@@ -138,6 +138,8 @@ void LogTimeline::add_record(const FrameHeader& header, Bytes record) {
       if (const auto expiry = decode_expiry(record))
         operations_["expiry of " + expiry->set].add({expiry->timers.size(), record.size()});
       return;
+    case FrameKind::kChecksums:
+      return;
     case FrameKind::kProgramVersion:
       if (const auto version = decode_program_version(record))
         event({"busy", "■", "program version"},

@@ -90,7 +90,7 @@ Result<void> PastState::apply(const FrameHeader& header, const TransactionCursor
     point_.configuration = as_text(transaction.bytes());
   }
   if (history_.index().is_skipped(transaction.txid())) {
-    live_.skip(transaction);
+    live_.skip(transaction, history_.index().skip_of(transaction.txid()));
     return ok();
   }
   const bool is_data = header.frame_kind() == FrameKind::kData;

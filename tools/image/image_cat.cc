@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/result.h"
+#include "fsimage/own_sections.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/image/section_printer.h"
@@ -17,6 +18,7 @@ Task<Result<void>> cat(Viewer& viewer, std::string path) {
   SectionPrinter printer(viewer, *image);
   SectionReader reader(viewer, *image);
   for (const SectionEntry& section : image->toc().sections) {
+    if (is_replay_section(section.info().name)) continue;
     printer.begin(section);
     if (!viewer.options().json)
       viewer.out().write(

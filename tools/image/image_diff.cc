@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
+#include "fsimage/own_sections.h"
 #include "library/json/json_element.h"
 #include "library/json/record_printer.h"
 #include "tools/console/count_text.h"
@@ -165,8 +166,10 @@ struct SectionPair {
 // A section that only one image has is compared with an empty one.
 std::vector<SectionPair> pair_sections(const TableOfContents& a, const TableOfContents& b) {
   std::vector<SectionPair> pairs;
-  for (const SectionEntry& entry : a.sections) pairs.push_back({entry, {.name = entry.name}});
+  for (const SectionEntry& entry : a.sections)
+    if (!is_replay_section(entry.info().name)) pairs.push_back({entry, {.name = entry.name}});
   for (const SectionEntry& entry : b.sections) {
+    if (is_replay_section(entry.info().name)) continue;
     const auto same =
         std::ranges::find(pairs, entry.id, [](const SectionPair& p) { return p.a.id; });
     if (same == pairs.end()) {

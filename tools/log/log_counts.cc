@@ -155,7 +155,7 @@ void LogCounts::add(const FrameView& frame) {
   for (TransactionCursor at = frame.transactions(); at.next();) {
     if (header.frame_kind() == FrameKind::kEpochStart)
       writers_[header.epoch] = decode_epoch_start(at.bytes()).value_or(EpochStart());
-    if (viewer_.options().wants(at.txid()) && schema_.fits(header, at.txid(), at.bytes()))
+    if (viewer_.options().wants(at.txid()) && schema_.fits(header, at))
       count(header, at.txid(), at.bytes());
   }
 }

@@ -53,7 +53,7 @@ class LogExport {
       if (header.frame_kind() != FrameKind::kData) {
         const RecordPrinter control = control_schema(header.frame_kind());
         print_transaction(&control, at);
-      } else if (schema_.fits(header, at.txid(), at.bytes())) {
+      } else if (schema_.fits(header, at)) {
         print_transaction(schema_.records(), at);
       }
     }
@@ -119,6 +119,7 @@ class LogExport {
       json_.field("born", at.id()->client.born.value);
       json_.field("number", at.id()->number);
     }
+    if (!at.submitter().empty()) json_.field("submitter", at.submitter());
     export_record(schema, at.bytes(), json_);
     end_entry();
   }

@@ -47,6 +47,7 @@ class FrameAssembler {
   struct Transaction {
     std::string bytes;
     std::optional<SubmissionId> id;
+    std::string submitter;
   };
   Result<std::string> control_bytes(const Element& entry);
 
@@ -83,7 +84,8 @@ Result<void> FrameAssembler::begin_frame(const Element& entry) {
 
 Result<void> FrameAssembler::add_transaction(const Element& entry) {
   EntryFields fields(entry);
-  fields.expect_only({"txid", "client", "born", "number", "record", "layout", "bytes"});
+  fields.expect_only(
+      {"txid", "client", "born", "number", "submitter", "record", "layout", "bytes"});
   const bool is_data = seal_.kind == FrameKind::kData;
   const TxId txid{seal_.first.value + transactions_.size()};
   const TxId old_txid{fields.number("txid", kTxidMax)};
@@ -101,11 +103,14 @@ Result<void> FrameAssembler::add_transaction(const Element& entry) {
     if (born < old_txid) born = renumbering_.at_or_before(born);
     transaction.id = SubmissionId{{fields.uuid("client"), born}, fields.number("number")};
   }
+  if (is_data && fields.has("submitter")) transaction.submitter = fields.text("submitter");
+  fields.expect(transaction.submitter.size() <= kSubmitterBytesMax, "submitter",
+                "at most 255 bytes");
   TRY(fields.result());
   ASSIGN_OR_RETURN(transaction.bytes,
                    is_data ? import_record(schema_.records(), entry) : control_bytes(entry));
   const std::uint64_t bytes =
-      transaction.bytes.size() + (transaction.id ? sizeof(SubmissionId) : 0);
+      bytes_in_frame(transaction.bytes.size(), transaction.id.has_value(), transaction.submitter);
   body_bytes_ += transaction_space(bytes);
   if (bytes > kTransactionBytesLimit || body_bytes_ > kBodyBytesLimit)
     return fail(ErrorCode::kTooLarge, "the frame has more than 1 GiB");
@@ -129,7 +134,7 @@ FramePtr FrameAssembler::seal() {
   if (transactions_.empty()) return nullptr;
   FrameBuilder builder(std::exchange(body_bytes_, 0));
   for (const Transaction& one : transactions_)
-    builder.add(as_bytes(one.bytes), one.id ? &*one.id : nullptr);
+    builder.add(as_bytes(one.bytes), one.id ? &*one.id : nullptr, one.submitter);
   transactions_.clear();
   FramePtr frame = std::move(builder).seal(seal_);
   seal_.first = frame->header().last().next();

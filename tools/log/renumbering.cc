@@ -52,7 +52,7 @@ Result<void> Renumbering::apply(FrameKind kind, std::string& transaction) const 
             ErrorCode::kInvalidArgument,
             fmt::format("it skips txid {}, which is gone; remove this entry too", skip.txid.value));
       const TxId skipped = at_or_before(skip.txid);
-      if (skipped != skip.txid) transaction = encode(Skip{skipped, skip.reason});
+      if (skipped != skip.txid) transaction = encode(Skip{skipped, skip.reason, skip.is_automatic});
       break;
     }
     case FrameKind::kExpiry: {
@@ -66,6 +66,7 @@ Result<void> Renumbering::apply(FrameKind kind, std::string& transaction) const 
     case FrameKind::kEpochStart:
     case FrameKind::kCheckpointMark:
     case FrameKind::kProgramVersion:
+    case FrameKind::kChecksums:
       break;  // these name no txid
   }
   return ok();

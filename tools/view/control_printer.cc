@@ -59,6 +59,7 @@ void print(const Skip& skip, JsonWriter& json) {
   json.begin_object();
   json.field("skipped_txid", skip.txid.value);
   json.field("reason", skip.reason);
+  if (skip.is_automatic) json.flag("automatic", true);
   json.end_object();
 }
 
@@ -91,6 +92,23 @@ void print(const Expiry& expiry, JsonWriter& json) {
   json.end_object();
 }
 
+void print(const Checksums& checksums, JsonWriter& json) {
+  json.begin_object();
+  const auto hex = [](std::uint64_t sum) { return fmt::format("{:016x}", sum); };
+  json.field("inputs", hex(checksums.inputs));
+  json.field("build", hex(checksums.build));
+  json.field("reply_codes", hex(checksums.reply_codes));
+  json.field("replies", hex(checksums.replies));
+  json.key("parts");
+  json.begin_object();
+  for (const Checksums::Part& part : checksums.parts)
+    json.field(part.name, fmt::format("{:016x}/{:x}", part.value, part.form));
+  json.end_object();
+  if (checksums.is_current) json.flag("current", true);
+  if (checksums.overrides) json.flag("overrides", true);
+  json.end_object();
+}
+
 template <typename T>
 void print_or_bytes(const Result<T>& decoded, Bytes transaction, JsonWriter& json) {
   if (decoded) {
@@ -120,6 +138,8 @@ std::string_view kind_name(FrameKind kind) {
       return "program_version";
     case FrameKind::kExpiry:
       return "expiry";
+    case FrameKind::kChecksums:
+      return "checksums";
   }
   return "unknown";
 }
@@ -140,6 +160,8 @@ void print_control(FrameKind kind, Bytes transaction, JsonWriter& json) {
       return print_or_bytes(decode_program_version(transaction), transaction, json);
     case FrameKind::kExpiry:
       return print_or_bytes(decode_expiry(transaction), transaction, json);
+    case FrameKind::kChecksums:
+      return print_or_bytes(decode_checksums(transaction), transaction, json);
     case FrameKind::kData:
       break;
   }

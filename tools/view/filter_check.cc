@@ -152,6 +152,7 @@ void FilterCheck::add_transactions(const RecordPrinter* transactions) {
   for (int kind = static_cast<int>(FrameKind::kData);
        kind_name(static_cast<FrameKind>(kind)) != "unknown"; ++kind)
     add_once(kinds_, kind_name(static_cast<FrameKind>(kind)));
+  add_name("submitter", [](const FilterNode&) { return std::string(); });
   // The fields of an expiry.
   for (const char* name : {"set", "timers", "key", "timers.key"})
     add_name(name, [](const FilterNode&) { return std::string(); });

@@ -14,7 +14,7 @@
 namespace varve {
 
 bool transaction_fits(const Filter& where, const RecordPrinter* records, const FrameHeader& header,
-                      TxId txid, Bytes transaction) {
+                      TxId txid, Bytes transaction, std::string_view submitter) {
   if (where.empty()) return true;
   FilterSubject subject;
   subject.fields.reserve(8);
@@ -31,6 +31,7 @@ bool transaction_fits(const Filter& where, const RecordPrinter* records, const F
       });
     if (!added) subject.fields.resize(4);
   }
+  if (!submitter.empty()) subject.add("submitter", std::string(submitter));
   if (header.frame_kind() == FrameKind::kExpiry) {
     const Expiry expiry = decode_expiry(transaction).value_or(Expiry());
     subject.add("set", expiry.set);
@@ -44,6 +45,7 @@ bool transaction_fits(const Filter& where, const RecordPrinter* records, const F
 }
 
 void print_submission(const TransactionCursor& transaction, bool had_effect, JsonWriter& json) {
+  if (!transaction.submitter().empty()) json.field("submitter", transaction.submitter());
   if (!transaction.id()) return;
   json.field("client", to_hex(transaction.id()->client.id));
   json.field("number", transaction.id()->number);
@@ -74,7 +76,7 @@ void FramePrinter::print(const FrameView& frame) {
   for (TransactionCursor transactions = frame.transactions(); transactions.next();) {
     const bool had_effect = !transactions.id() || repeats_.had_effect(*transactions.id());
     if (!options_.wants(transactions.txid())) continue;
-    if (!fits(*frame.header, transactions.txid(), transactions.bytes())) continue;
+    if (!fits(*frame.header, transactions)) continue;
     JsonWriter body;
     if (const FrameKind kind = frame.header->frame_kind(); kind != FrameKind::kData)
       print_control(kind, transactions.bytes(), body);
@@ -89,8 +91,9 @@ void FramePrinter::print(const FrameView& frame) {
   }
 }
 
-bool FramePrinter::fits(const FrameHeader& header, TxId txid, Bytes transaction) const {
-  return transaction_fits(options_.where, records(), header, txid, transaction);
+bool FramePrinter::fits(const FrameHeader& header, const TransactionCursor& one) const {
+  return transaction_fits(options_.where, records(), header, one.txid(), one.bytes(),
+                          one.submitter());
 }
 
 void FramePrinter::print_json(const FrameHeader& header, const TransactionCursor& one,

@@ -21,9 +21,9 @@ namespace varve {
 
 // Whether `where` wants this transaction. Without `records` it has no fields.
 bool transaction_fits(const Filter& where, const RecordPrinter* records, const FrameHeader& header,
-                      TxId txid, Bytes transaction);
+                      TxId txid, Bytes transaction, std::string_view submitter);
 
-// Adds "client", "number" and "repeat" to the line of a numbered transaction.
+// Adds "submitter", and "client", "number" and "repeat" for a numbered transaction.
 void print_submission(const TransactionCursor& transaction, bool had_effect, JsonWriter& json);
 
 class FramePrinter {
@@ -40,7 +40,7 @@ class FramePrinter {
   // Number of transactions of this segment that the schema could not decode.
   std::uint64_t undecoded() const { return undecoded_; }
   // Whether --where wants this transaction.
-  bool fits(const FrameHeader& header, TxId txid, Bytes transaction) const;
+  bool fits(const FrameHeader& header, const TransactionCursor& one) const;
   // nullptr: no schema describes the transactions of this segment.
   const RecordPrinter* records() const { return records_ ? &*records_ : nullptr; }
   bool has_secrets() const { return schema_ != nullptr && schema_->has_secrets(); }

@@ -102,6 +102,8 @@ capnp::StructSchema control_type(FrameKind kind) {
       return capnp::Schema::from<schema::ProgramVersion>();
     case FrameKind::kExpiry:
       return capnp::Schema::from<schema::Expiry>();
+    case FrameKind::kChecksums:
+      return capnp::Schema::from<schema::Checksums>();
     case FrameKind::kData:
       break;
   }

@@ -68,7 +68,9 @@ struct KeyParts {
   static constexpr unsigned kOfKeyMax = 8;
 
   KeyParts() {}  // NOLINT(*-equals-default,*-member-init): only the parts in use are written
-  KeyParts(const KeyParts& other) { append(other); }  // NOLINT(*-member-init)
+  KeyParts(const KeyParts& other) : is_truncated(other.is_truncated) {
+    append(other);
+  }  // NOLINT(*-member-init)
   KeyParts& operator=(const KeyParts&) = delete;
   operator KeySpan() const { return {parts, count}; }  // NOLINT(*-explicit-*)
 
@@ -86,6 +88,7 @@ struct KeyParts {
   void append(KeySpan more);
 
   unsigned count = 0;
+  bool is_truncated = false;  // the caller has given a number that its part cannot hold
   KeyPart parts[2 * kOfKeyMax];
 
  private:

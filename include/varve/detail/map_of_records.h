@@ -23,6 +23,8 @@ namespace detail {
 
 class RecordTable;
 
+const StateMachine& machine_of(const RecordMaps& state);
+
 // Refers to the program's function, which changes the root of a message.
 struct RecordChange {
   void* object;
@@ -73,6 +75,7 @@ class MapOfRecords {
 
   const RecordSource& source() const;
   const RecordSource& add_index(const KeyFunction& key);
+  const StateMachine& machine() const;
   // `index` is that of a KeySource.
   const FrozenReader& in(const StateView& view, std::size_t index) const;
   RecordTable& table() const { return *table_; }

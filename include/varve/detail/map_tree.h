@@ -80,6 +80,10 @@ class LiveTree {
   // Whether no view and no reader sees the cell.
   bool may_overwrite(const OldCell& old) const;
 
+  // An undo puts back the tree that clear() has replaced.
+  const std::shared_ptr<MapTree>& tree() const { return tree_; }
+  void replace_tree(std::shared_ptr<MapTree> tree);
+
   // The functions of PersistentMap.
   void clear();
   bool adopt(std::vector<LeafRun> runs);
@@ -92,8 +96,6 @@ class LiveTree {
   void check_invariants() const;
 
  private:
-  void replace_tree(std::shared_ptr<MapTree> tree);
-
   std::shared_ptr<MapTree> tree_;
   std::vector<std::shared_ptr<MapTree>> old_trees_;
   const Node* root_ = nullptr;

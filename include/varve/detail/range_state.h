@@ -1,7 +1,6 @@
 // What stands behind a RecordRange (varve/record_range.h), whatever its records and keys are.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -27,6 +26,7 @@ class RangeState {
 
   // The functions of RecordRange.
   void after(const KeyParts& key);
+  void until(const KeyParts& key);
   void reverse();
   void first(std::size_t count);
   std::size_t size() const;
@@ -39,12 +39,12 @@ class RangeState {
     std::size_t rank = 0;   // at which a loop begins
     std::size_t count = 0;  // without the limit
   };
-  // Whether has_more() or a loop came first, and what the last loop saw.
-  enum class Use : std::uint8_t { kNone, kAskedFirst, kLoopWithMore, kLoopOverAll };
+  struct PageUse;
 
   Found find(std::size_t limit) const;
   void note_read(KeyRead& read, std::size_t lowest, std::size_t count) const;
-  void check_paging() const;
+  void narrow(const KeyParts& key, bool from_above);
+  bool includes(KeySpan key) const;
 
   const RecordSource* source_ = nullptr;  // of a map or a view, which outlives the range
   PrefixOfRange prefix_;
@@ -53,11 +53,12 @@ class RangeState {
   std::size_t limit_ = SIZE_MAX;
   bool goes_backwards_ = false;
   bool matches_nothing_ = false;
-  bool turned_after_a_key_ = false;        // reversed() came after the last after()
-  std::shared_ptr<std::atomic<Use>> use_;  // of a page of a live map, and of its copies
+  bool has_start_ = false;           // after() was called
+  bool turned_after_a_key_ = false;  // reversed() came after the last after()
+  std::shared_ptr<PageUse> use_;     // of a page of a live map, and of its copies
 };
 
-// After a change of the map it goes on with the next key in its direction.
+// As MapCursor, for the records of a range.
 class RangeCursor {
  public:
   RangeCursor();  // at the end
@@ -71,11 +72,15 @@ class RangeCursor {
 
  private:
   void start(const RangeState::Found& found);
+  void advance();
   void arrive();
+  const capnp::word* present_record() const;
 
   RangeState rest_;
   TreeCursor at_;
+  std::shared_ptr<const LoopStart> start_;  // null: of a view, or by the old rules
   std::size_t left_ = 0;
+  bool at_last_ = false;  // of the records that the range had, so start_ is given up
   std::uint64_t changes_seen_ = 0;
   const capnp::word* record_ = nullptr;
 };

@@ -3,9 +3,9 @@
 
 #include <capnp/any.h>
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "varve/detail/key_parts.h"
 #include "varve/detail/map_node.h"
@@ -13,6 +13,7 @@
 namespace varve::detail {
 
 class RecordTable;
+struct LoopStart;
 struct StrayReads;
 
 // A map, or one of its indexes, for the watches.
@@ -32,20 +33,22 @@ struct RecordSource {
   bool contains(const KeyParts& key) const;
   // Null: there is none. A live map keeps this record until apply() returns.
   const capnp::word* find(const KeyParts& key) const;
+  // True for a live map before its log has feature version 6 (protocol R151).
+  bool has_old_rules() const;
+  bool cannot_have(const KeyParts& key) const { return key.is_truncated && !has_old_rules(); }
 
   const Node* const* root = nullptr;
   const TreeLayout* layout = nullptr;
   const std::uint64_t* changes = nullptr;  // counts those of the tree; null: it has none
   KeySource watched{};
-  KeyOfRecord key_of = nullptr;  // of a map
+  KeyOfRecord key_of = nullptr;  // of a live map or index
   // Of an index: its map, and how many parts of an entry come before the map's key.
   const RecordSource* records = nullptr;
   unsigned index_parts = 0;
-  // Gets the map whose range has paged wrongly. Null: nobody reports that.
-  std::atomic<const RecordTable*>* wrong_page = nullptr;
 };
 
-// Goes through the records of a map. After a change of the map it goes on with the next higher key.
+// Goes through the records that a map had when the cursor was made. By the old rules it goes on
+// with the next higher key after a change of the map.
 class MapCursor {
  public:
   MapCursor() = default;  // at the end
@@ -63,6 +66,7 @@ class MapCursor {
 
   RecordSource source_;
   TreeCursor at_;
+  std::shared_ptr<const LoopStart> start_;  // null: of a view, or by the old rules
   std::uint64_t changes_seen_ = 0;
   const capnp::word* record_ = nullptr;
 };

@@ -1,7 +1,8 @@
 // A key as a caller names it. Cap'n Proto's own conversion to a std::string ends at the first zero
-// byte, also within braces: erase({entry.getParent(), entry.getName()}). So each function that
-// takes a key with a text has an overload for a WholeKey, which the compiler prefers. A plain
-// key points to the caller's texts, so it allocates nothing, and lasts only as long as the call.
+// byte, also within braces: erase({entry.getParent(), entry.getName()}). And C++ truncates a number
+// that is too wide for the key. So each function that takes a key with a text or a whole number has
+// an overload for a WholeKey, which the compiler prefers. A plain key points to the caller's texts,
+// so it allocates nothing, and lasts only as long as the call.
 #pragma once
 
 #include <array>
@@ -17,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "varve/detail/key_numbers.h"
 #include "varve/detail/members_of.h"
 #include "varve/detail/owned_key.h"
 #include "varve/detail/plain_key.h"
@@ -31,6 +33,13 @@ struct WholeKey {
 };
 template <typename Key>
 concept HasText = WholeKey<Key>::kHasText;
+template <typename Key>
+concept TakenWhole = HasText<Key> || WholeNumber<Key> ||(PlainKey<Key>&& HasParts<Key>);
+
+// The compiler prefers its own conversion of a number to any other, so such a key has no overload
+// that takes the key itself.
+template <typename Key>
+concept NoWholeNumber = !WholeNumber<Key>;
 
 // An argument with a std::string for each text, or else the argument itself.
 template <typename Given>
@@ -56,12 +65,16 @@ class ConvertedKey {
   requires std::is_convertible_v<Given, Key> ConvertedKey(Given given) {
     if constexpr (std::is_same_v<Key, std::string> && CharPointer<Given>)
       detail::add_plain(parts, std::string_view(given));
+    else if constexpr (WholeNumber<Key>)
+      keep(static_cast<Key>(given));
     else
       keep(given);
+    parts.is_truncated = !detail::part_can_hold<Key>(given);
   }
   template <typename Given>
   requires(!ScalarArgument<Given> && std::is_convertible_v<AsOwned<Given>, Key>)
       ConvertedKey(Given&& given) {
+    parts.is_truncated = !detail::part_can_hold<Key>(given);
     if constexpr (PlainKey<Key> && std::is_same_v<OwnedKey<Given>, Key>)
       detail::add_plain(parts, given);
     else if constexpr (std::is_reference_v<AsOwned<Given>>)
@@ -103,6 +116,11 @@ class ConvertedKey {
   bool is_kept_ = false;
 };
 
+template <WholeNumber Number>
+struct WholeKey<Number> : ConvertedKey<Number> {
+  static constexpr bool kHasText = false;
+  using ConvertedKey<Number>::ConvertedKey;
+};
 template <>
 struct WholeKey<std::string> : ConvertedKey<std::string> {
   using ConvertedKey::ConvertedKey;
@@ -131,46 +149,57 @@ struct ConvertedNumber {
   ConvertedNumber() = default;
   template <ScalarArgument Given>
   requires std::is_convertible_v<Given, Number> ConvertedNumber(Given given)
-      : value(static_cast<Number>(given)) {}
+      : value(static_cast<Number>(given)), is_truncated(!detail::part_can_hold<Number>(given)) {}
   template <typename Given>
   requires(!ScalarArgument<Given> && std::is_convertible_v<Given, Number>)
       ConvertedNumber(Given&& given)
       : value(std::forward<Given>(given)) {}
   Number value{};
+  bool is_truncated = false;
 };
 
 // The argument with a text is a temporary of the caller, so it outlives the whole key.
 template <typename Part>
 using PartOfWholeKey =
-    std::conditional_t<HasText<Part>, const WholeKey<Part>&,
-                       std::conditional_t<std::is_arithmetic_v<Part>, ConvertedNumber<Part>, Part>>;
+    std::conditional_t<std::is_arithmetic_v<Part>, ConvertedNumber<Part>,
+                       std::conditional_t<TakenWhole<Part>, const WholeKey<Part>&, Part>>;
 
 template <typename Key, typename... Parts>
 struct WholeParts : ConvertedKey<Key> {
   static constexpr bool kHasText = (HasText<Parts> || ...) && !(std::is_array_v<Parts> || ...);
   using ConvertedKey<Key>::ConvertedKey;
-  WholeParts(PartOfWholeKey<Parts>... given) requires kHasText
+  WholeParts(PartOfWholeKey<Parts>... given) requires(kHasText || PlainKey<Key>)
       : ConvertedKey<Key>(typename WholeParts::Unfilled(0)) {
     if constexpr (PlainKey<Key>)
       (add<Parts>(given), ...);
     else
       this->keep(Key{taken<Parts>(given)...});
+    this->parts.is_truncated = (truncates<Parts>(given) || ...);
   }
 
  private:
   template <typename Part>
+  static bool truncates([[maybe_unused]] const PartOfWholeKey<Part>& part) {
+    if constexpr (std::is_arithmetic_v<Part>)
+      return part.is_truncated;
+    else if constexpr (TakenWhole<Part>)
+      return part.parts.is_truncated;
+    else
+      return false;
+  }
+  template <typename Part>
   void add(const PartOfWholeKey<Part>& part) {
-    if constexpr (HasText<Part>)
+    if constexpr (TakenWhole<Part> && !std::is_arithmetic_v<Part>)
       this->parts.append(part.parts);
     else
       detail::add_plain(this->parts, taken<Part>(part));
   }
   template <typename Part>
   static Part taken(const PartOfWholeKey<Part>& part) {
-    if constexpr (HasText<Part>)
-      return part.whole();
-    else if constexpr (std::is_arithmetic_v<Part>)
+    if constexpr (std::is_arithmetic_v<Part>)
       return part.value;
+    else if constexpr (TakenWhole<Part>)
+      return part.whole();
     else
       return part;
   }

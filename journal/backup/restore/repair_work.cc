@@ -98,8 +98,7 @@ FramePtr LogRewrite::carry(const FramePtr& frame) {
     return seal_record(encode(configuration_), like);
   }
   FrameBuilder builder(header.body_bytes);
-  for (TransactionCursor c = frame->transactions(); c.next();)
-    builder.add(c.bytes(), c.id() ? &*c.id() : nullptr);
+  for (TransactionCursor c = frame->transactions(); c.next();) builder.add_from(c);
   return seal(std::move(builder), like);
 }
 

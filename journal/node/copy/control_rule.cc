@@ -67,6 +67,8 @@ std::optional<std::string> control_defect(const Frame& frame) {
       return error_of(decode_program_version(transactions.bytes()));
     case FrameKind::kExpiry:
       return error_of(decode_expiry(transactions.bytes()));
+    case FrameKind::kChecksums:
+      return error_of(decode_checksums(transactions.bytes()));
   }
   return "a frame of an unknown kind";
 }

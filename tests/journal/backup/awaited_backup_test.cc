@@ -238,8 +238,8 @@ TEST_P(AwaitedBackup, R133_is_completed_by_the_fenced_leader_if_only_that_reache
     return ok();
   };
   ASSERT_THAT(close(false), Succeeds());
-  EXPECT_GE(backup_->status().txid, acknowledged);
   stores_.at(kAwaitedVault).before = nullptr;
+  EXPECT_GE(vault()->end().txid, acknowledged);
 }
 
 TEST_P(AwaitedBackup, R133_that_lacks_a_transaction_stops_the_removal) {

@@ -109,7 +109,7 @@ TEST(BackupOfAQuorum, follows_new_members_also_after_its_own_restart) {
 struct BackupThatLoses : ::testing::Test, BackupSite {
   BackupThatLoses() {
     add_image();
-    for (const int count : {30, 1, 1}) {
+    for (const int count : {31, 1}) {
       add(count);
       EXPECT_THAT(round(), Works());
     }
@@ -470,7 +470,7 @@ TEST_F(HistoryOfABackup, before_a_gap_stays_until_its_rule_removes_it) {
     EXPECT_EQ(restored(place), numbers(1, 60));
     EXPECT_EQ(restored(place, {.to = TxId{18}}), numbers(1, 15));
     EXPECT_THAT(restore_from(place, {.to_wall_us = in_gap}), FailsWith("has no log of"));
-    EXPECT_THAT(back_up({.directory = place, .verify = true}).out, HasSubstr("txids 0 to 18"));
+    EXPECT_THAT(back_up({.directory = place, .verify = true}).out, HasSubstr("txids 0 to 19"));
   }
   start();
   for (int gap = 0; gap < 3; ++gap) {

@@ -108,7 +108,7 @@ Harm damage_files(RepairSite& site, const std::string& kind, const RepairSite::F
     return {at(young.file, 0, segment_of(young.file).first.value), before_young};
   }
   if (kind == "missing_newest") {
-    const std::uint64_t last = site.find(60).txid;
+    const std::uint64_t last = site.find(60).txid + 1;  // the record of checksums
     disk.remove_file(young.file);
     return {fmt::format("slots at offset 0: txid {} is marked as durable", last), before_young};
   }

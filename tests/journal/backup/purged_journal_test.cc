@@ -373,7 +373,7 @@ TEST(PurgeAfterAnInterruptedMove, does_not_stop_its_next_run_to_nodes) {
 
 TEST_P(PurgeUnderAnOpenJournal, does_not_end_the_search_of_ha_skip) {
   walk([](PurgingSite& site) {
-    SkipOptions options{.txids = {site.writer.core().applied()}, .images = "/rm/skip"};
+    SkipOptions options{.txids = {site.writer.last_write}, .images = "/rm/skip"};
     options.typed = [] { return std::string("no"); };
     const Result<void> skipped = site.run_past_timeouts(
         [&](JournalConsole& console) { return ha_skip(console, site.url, options); });

@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 
 struct Recover : ::testing::TestWithParam<Home>, RepairSite {
   Recover() : RepairSite(GetParam()) { live_and_stop(); }
+  std::uint64_t last() { return find(60).txid + 1; }  // the record of checksums
 };
 INSTANTIATE_TEST_SUITE_P(In, Recover, ::testing::Values(Home::kFile, Home::kShared),
                          ::testing::PrintToStringParamName());
@@ -27,8 +28,7 @@ TEST_P(Recover, changes_nothing_before_the_right_words_are_typed) {
   const Files before = files("/rm");
   const Printed plan = recover({.dry_run = true});
   EXPECT_THAT(plan, FailsWith("dry run"));
-  EXPECT_THAT(plan.out,
-              HasSubstr(fmt::format("LOSE     txids {} to {}:", find(27).txid, find(60).txid)));
+  EXPECT_THAT(plan.out, HasSubstr(fmt::format("LOSE     txids {} to {}:", find(27).txid, last())));
   EXPECT_THAT(recover({.typed = [] { return "recover"; }}), FailsWith("nothing was changed"));
   EXPECT_TRUE(files("/rm") == before);
   EXPECT_THAT(recover({.typed = [] { return "lineage 1"; }}), Succeeds());
@@ -37,14 +37,14 @@ TEST_P(Recover, changes_nothing_before_the_right_words_are_typed) {
 
 TEST_P(Recover, writes_each_dropped_transaction_to_the_side_file_once) {
   rot(27);
-  const std::uint64_t lost = find(27).txid, last = find(60).txid;
+  const std::uint64_t lost = find(27).txid, end = last();
   ASSERT_THAT(recover(), Succeeds());
   const auto lines =
       Printed{.out = std::string(as_text(disk().read_all(home + "/recovery_1.dropped")))}.lines();
-  ASSERT_EQ(lines.size(), last - lost);
+  ASSERT_EQ(lines.size(), end - lost);
   for (std::size_t i = 0; i < lines.size(); ++i)
     EXPECT_THAT(lines[i], HasSubstr(fmt::format("\"txid\":{},", lost + 1 + i)));
-  EXPECT_THAT(lines.back(), HasSubstr("3130363020"));  // "1060 "
+  EXPECT_THAT(lines.at(lines.size() - 2), HasSubstr("3130363020"));  // "1060 "
 }
 
 TEST_P(Recover, leaves_records_and_originals_that_outlast_purges) {
@@ -306,7 +306,7 @@ TEST_F(RecoverNode, goes_on_alone_in_a_lineage_that_old_nodes_cannot_join) {
   for (int reign = 0; reign < 4; ++reign) state();
   const wire::CopyState old = copy(2);
   for (int number : {2, 3}) stop_node(number);
-  const std::string loss = fmt::format("every txid from {} on", find(60).txid + 1);
+  const std::string loss = fmt::format("every txid from {} on", find(60).txid + 2);
   EXPECT_THAT(recover({.choices = {.new_lineage = true}, .yes = true}).out, HasSubstr(loss));
   start_node(1);
   EXPECT_THAT([&] { start(); }, ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("lineage")));

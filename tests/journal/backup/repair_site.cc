@@ -89,6 +89,7 @@ kj::Promise<Result<Numbers>> state_of_journal(SimWorld& world, const std::string
   auto program = kj::heap<AnyJournalRm>(world);
   program->options.journal = journal;
   program->options.disk_reserve_bytes = 0;
+  if (journal.starts_with("shared")) program->options.image_directory = "/rm/images";
   kj::Promise<Result<void>> starting = program->start_task();
   return starting
       .then([&rm = *program](Result<void>&& started) {

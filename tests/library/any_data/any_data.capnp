@@ -54,6 +54,13 @@ struct Operation {
   levels @3 :UInt32;
   bytes @4 :UInt32;
   elements @5 :UInt32;
+  # These come before the verb. A loop takes one step at each record, and raises its share.
+  steps @6 :List(Operation);
+  enum Loop { none @0; ids @1; byShare @2; byShareBackwards @3; }
+  loop @7 :Loop;
+  # Each step may have an ending too.
+  enum Ending { none @0; rollback @1; bug @2; }
+  ending @8 :Ending;
 }
 
 # Declared defaults of each kind. Two of them hold their own field again.

@@ -173,8 +173,14 @@ class Case {
       return;
     }
     if (message.bytes().size() > leader.options.transaction_bytes_max) return;
-    must(site_.commit(leader, message));
-    model_.apply(message.root<Operation>());
+    const Result<Committed> done = site_.commit(leader, message);
+    if (const std::optional<Reply> reply = model_.apply(message.root<Operation>())) {
+      must(done);
+      demand(done->reply.code == reply->code && done->reply.data == reply->data,
+             fmt::format("the reply is {}, not {}", done->reply.data, reply->data));
+    } else {
+      demand(!done && done.error().cause() == ErrorCause::kSkipped, "a bug is not skipped");
+    }
     for (int i = 0; i < 100 && state.timers.size() != model_.timer_keys().size(); ++i)
       site_.world().run_for(50ms);
   }

@@ -26,6 +26,8 @@ class Generator {
       made.setBytes(below(8) > 0 ? below(9) : one_of({5000U, 70'000U}));
       made.setElements(length());
       fill(made.initRecord(), 0);
+      made.setEnding(ending(10));
+      if (below(3) == 0) add_steps(made);
       if (below(20) > 0) return;
       Link::Builder link = made.getRecord().initChain();
       for (unsigned levels = 58 + below(8); levels > 0; --levels) link = link.initNext();
@@ -34,6 +36,23 @@ class Generator {
 
  private:
   using Value = capnp::DynamicValue;
+
+  Operation::Ending ending(unsigned rarity) {
+    return static_cast<Operation::Ending>(below(rarity) > 0 ? 0 : 1 + below(2));
+  }
+
+  // Small records with few keys, so that the steps meet each other.
+  void add_steps(Operation::Builder made) {
+    made.setLoop(static_cast<Operation::Loop>(below(4)));
+    for (Operation::Builder step : made.initSteps(1 + below(below(8) == 0 ? 100 : 12))) {
+      step.setVerb(below(2) == 0 ? Operation::Verb::PUT : static_cast<Operation::Verb>(below(8)));
+      step.setMap(static_cast<std::uint8_t>(below(2) == 0 ? 0 : below(4)));
+      step.setEnding(ending(30));
+      step.initRecord().setId(below(below(2) == 0 ? 8 : 200));
+      step.getRecord().setName(std::to_string(below(4)));
+      step.getRecord().setShare(below(5));
+    }
+  }
 
   template <typename T>
   T one_of(std::initializer_list<T> values) {

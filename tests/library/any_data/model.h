@@ -3,6 +3,8 @@
 
 #include <array>
 #include <cmath>
+#include <memory>
+#include <optional>
 #include <set>
 
 #include "library/records/check_record.h"
@@ -16,7 +18,45 @@ class Model {
     if (has_root) put(0, {}, [](auto) {});
   }
 
-  void apply(Operation::Reader operation) {
+  // nullopt: the transaction is skipped.
+  std::optional<Reply> apply(Operation::Reader operation) {
+    Model after = *this;
+    try {
+      const Reply reply = after.take_steps(operation);
+      *this = std::move(after);
+      return reply;
+    } catch (const Rollback& rollback) {
+      return rollback.reply;
+    } catch (const std::exception&) {
+      return std::nullopt;
+    }
+  }
+
+  Reply take_steps(Operation::Reader operation) {
+    using Loop = Operation::Loop;
+    const auto steps = operation.getSteps();
+    std::multimap<Key, Key> order;
+    for (const auto& [id, record] : maps_[0])
+      if (operation.getLoop() != Loop::NONE)
+        order.emplace(key_of(operation.getLoop() == Loop::IDS ? 0 : 2, record->root<Record>()), id);
+    std::vector<Key> ids;
+    ids.reserve(order.size());
+    for (const auto& [place, id] : order) ids.push_back(id);
+    if (operation.getLoop() == Loop::BY_SHARE_BACKWARDS) std::ranges::reverse(ids);
+    Reply reply;
+    unsigned next = 0;
+    for (const Key& id : ids) {
+      if (!maps_[0].contains(id)) continue;
+      reply.data += text_of_visit(maps_[0].at(id)->root<Record>());
+      put(0, maps_[0].at(id)->root<Record>(), raise_share);
+      if (next < steps.size()) take_step(steps[next++]);
+    }
+    while (next < steps.size()) take_step(steps[next++]);
+    take_step(operation);
+    return reply;
+  }
+
+  void take_step(Operation::Reader operation) {
     using Verb = Operation::Verb;
     const Verb verb = operation.getVerb();
     const unsigned map = operation.getMap();
@@ -25,10 +65,12 @@ class Model {
     if (map == 1 && verb != Verb::GROW) change(kShortNames, operation);
     if (verb == Verb::VALUE) value_ = MessageBytes(record);
     const std::string name(record.getName().begin(), record.getName().size());
-    if (name.size() > Timers::kKeyBytesMax) return;
+    if (name.size() > Timers::kKeyBytesMax && (verb == Verb::LEASE || verb == Verb::EXPIRE))
+      throw std::invalid_argument("no timer has such a key");
     if (verb == Verb::LEASE) timers_.insert(name);
     if (verb == Verb::CANCEL || verb == Verb::EXPIRE) timers_.erase(name);
     if (verb == Verb::EXPIRE) maps_[1].erase(key_of(1, record));
+    end_step(operation);
   }
 
   std::vector<std::string> timer_keys() const { return {timers_.begin(), timers_.end()}; }
@@ -44,15 +86,15 @@ class Model {
       std::vector<std::string>& records = all[name];
       std::uint64_t sum = 0;
       for (const auto& [key, record] : maps_.at(map++)) {
-        records.emplace_back(record);
-        sum += record_checksum(record);
+        records.emplace_back(*record);
+        sum += record_checksum(*record);
       }
       all["checksums"].push_back(std::to_string(sum));
     }
     all["by_id"] = all["ids"];
     for (const char* name : {"own_texts", "views", "strings", "pairs"}) {
       std::vector<std::string>& records = all[name];
-      for (const auto& [key, record] : maps_[kShortNames]) records.emplace_back(record);
+      for (const auto& [key, record] : maps_[kShortNames]) records.emplace_back(*record);
     }
     for (const std::string name : {"names", "by_share", "tuples"})
       all[name + " backwards"].assign(all[name].rbegin(), all[name].rend());
@@ -62,7 +104,7 @@ class Model {
   Reply answer() const {
     Reply reply{.data = maps_[0].empty() ? "" : ids_ordered_as(2).front()};
     for (const auto& [key, record] : maps_[0])
-      if (std::isnan(record.root<Record>().getShare())) ++reply.code;
+      if (std::isnan(record->root<Record>().getShare())) ++reply.code;
     return reply;
   }
 
@@ -80,8 +122,12 @@ class Model {
     if (verb == Verb::PUT) put(map, record, [](auto) {});
     if (verb == Verb::GROW) put(map, record, [&](auto copy) { grow(copy, operation); });
     if (verb == Verb::ERASE) maps_.at(map).erase(key);
-    if (verb == Verb::MOVE && maps_.at(map).contains(key))
-      if (put(map, maps_.at(map).at(key).root<Record>(), move_on) != key) maps_.at(map).erase(key);
+    if (verb == Verb::MOVE && maps_.at(map).contains(key)) {
+      const std::size_t size = maps_.at(map).size();
+      const bool moves = put(map, maps_.at(map).at(key)->root<Record>(), move_on) != key;
+      if (moves && maps_.at(map).size() == size) throw std::logic_error("it replaces a record");
+      if (moves) maps_.at(map).erase(key);
+    }
     if (verb == Verb::CLEAR) maps_.at(map).clear();
   } catch (const std::domain_error&) {  // NOLINT(bugprone-empty-catch): nothing has changed
   }
@@ -101,20 +147,22 @@ class Model {
     const Record::Builder root = copy.getRoot<Record>();
     edit(root);
     if (map == 0) id_unless_refused(root);
-    return maps_.at(map).insert_or_assign(key_of(map, root), MessageBytes(root)).first->first;
+    return maps_.at(map)
+        .insert_or_assign(key_of(map, root), std::make_shared<MessageBytes>(root))
+        .first->first;
   }
 
   std::vector<std::string> ids_ordered_as(unsigned map) const {
     std::multimap<Key, std::string> sorted;
     for (const auto& [id, record] : maps_[0])
-      sorted.emplace(key_of(map, record.root<Record>()), record);
+      sorted.emplace(key_of(map, record->root<Record>()), *record);
     std::vector<std::string> records;
     records.reserve(sorted.size());
     for (auto& [key, record] : sorted) records.push_back(std::move(record));
     return records;
   }
 
-  std::array<std::map<Key, MessageBytes>, 5> maps_;
+  std::array<std::map<Key, std::shared_ptr<const MessageBytes>>, 5> maps_;
   std::string value_ = MessageBytes(Record::Reader());
   std::set<std::string> timers_;
 };

@@ -14,6 +14,7 @@
 #include "varve/record_index.h"
 #include "varve/record_value.h"
 #include "varve/timers.h"
+#include "varve/transient.h"
 
 namespace varve::any_data {
 
@@ -83,9 +84,20 @@ inline void move_on(Record::Builder record) {
   record.setShare(record.getWeight());
 }
 
+inline void raise_share(Record::Builder record) {
+  record.setShare(record.getShare() + 2);
+}
+inline std::string text_of_visit(Record::Reader record) {
+  return kj::str(record.getId(), "=", record.getShare(), " ").cStr();
+}
+inline void end_step(Operation::Reader step) {
+  if (step.getEnding() == Operation::Ending::ROLLBACK) throw Rollback({.code = 1});
+  if (step.getEnding() == Operation::Ending::BUG) throw std::runtime_error("a bug");
+}
+
 class Program : public RecordState<Operation, Nothing, Record> {
  public:
-  explicit Program(Overrides overrides = {}) : overrides_(overrides) {}
+  explicit Program(Overrides overrides = {}) : overrides_(*this, overrides) {}
 
   RecordMap<Record, &Record::Reader::getId> ids{*this, "ids"};
   RecordMap<Record, &Record::Reader::getName> names{*this, "names"};
@@ -102,22 +114,43 @@ class Program : public RecordState<Operation, Nothing, Record> {
   Timers timers{*this, "names", [this](const std::string& key) { names.erase(key); }};
 
   void reset() override {
-    if (overrides_.reset == BaseCall::kFirst) RecordState::reset();
-    count_ = ids.size();
-    if (overrides_.reset == BaseCall::kLast) RecordState::reset();
-    if (!overrides_.has_root) return;
+    if (overrides_->reset == BaseCall::kFirst) RecordState::reset();
+    *count_ = ids.size();
+    if (overrides_->reset == BaseCall::kLast) RecordState::reset();
+    if (!overrides_->has_root) return;
     ids.put(Record::Reader());
-    ++count_;
+    ++*count_;
   }
   Result<void> finish_load() override {
-    if (overrides_.finish_load == BaseCall::kFirst) TRY(RecordState::finish_load());
-    count_ = by_share.size();
-    return overrides_.finish_load == BaseCall::kLast ? RecordState::finish_load() : ok();
+    if (overrides_->finish_load == BaseCall::kFirst) TRY(RecordState::finish_load());
+    *count_ = by_share.size();
+    return overrides_->finish_load == BaseCall::kLast ? RecordState::finish_load() : ok();
   }
 
+  // The reply has the id and the share of each record that the loop has visited.
   Reply apply(TxId /*txid*/, Operation::Reader operation) override {
+    using Loop = Operation::Loop;
+    const auto steps = operation.getSteps();
+    Reply reply;
+    unsigned next = 0;
+    const auto visit_all = [&](const auto& range) {
+      for (const Record::Reader record : range) {
+        reply.data += text_of_visit(record);
+        ids.change(record.getId(), raise_share);
+        if (next < steps.size()) take_step(steps[next++]);
+      }
+    };
+    if (operation.getLoop() == Loop::IDS) visit_all(ids);
+    if (operation.getLoop() == Loop::BY_SHARE) visit_all(by_share);
+    if (operation.getLoop() == Loop::BY_SHARE_BACKWARDS) visit_all(by_share.all().reversed());
+    while (next < steps.size()) take_step(steps[next++]);
+    take_step(operation);
+    return reply;
+  }
+
+  void take_step(Operation::Reader operation) {
     const Record::Reader record = operation.getRecord();
-    count_ -= ids.size();
+    *count_ -= ids.size();
     if (operation.getMap() == 0) change(ids, record.getId(), operation);
     if (operation.getMap() == 1) change(names, record.getName(), operation);
     if (operation.getMap() == 2) change(shares, record.getShare(), operation);
@@ -128,12 +161,12 @@ class Program : public RecordState<Operation, Nothing, Record> {
       change(strings, heap_name(record), operation);
       change(pairs, name_in_pair(record), operation);
     }
-    count_ += ids.size();
+    *count_ += ids.size();
     if (operation.getVerb() == Verb::VALUE) value.set(record);
     if (operation.getVerb() == Verb::LEASE) timers.set_lease(record.getName(), Timers::kLeaseMax);
     if (operation.getVerb() == Verb::CANCEL) timers.cancel(record.getName());
     if (operation.getVerb() == Verb::EXPIRE) timers.set_at(record.getName(), WallTime());
-    return {};
+    end_step(operation);
   }
 
   // The record with the lowest share, and the number of those whose share is NaN.
@@ -157,7 +190,7 @@ class Program : public RecordState<Operation, Nothing, Record> {
                  {"strings", bytes_in(strings)},
                  {"pairs", bytes_in(pairs)},
                  {"value", {MessageBytes(value.get())}},
-                 {"count", {std::to_string(count_)}},
+                 {"count", {std::to_string(*count_)}},
                  {"timers", {std::to_string(timers.size())}}};
     all["names backwards"] = bytes_in(names.all().reversed());
     all["by_share backwards"] = bytes_in(by_share.all().reversed());
@@ -194,8 +227,8 @@ class Program : public RecordState<Operation, Nothing, Record> {
     return all;
   }
 
-  const Overrides overrides_;
-  std::size_t count_ = 0;  // of `ids`; no image has it
+  Transient<const Overrides> overrides_;
+  Transient<std::size_t> count_{*this};  // of `ids`; no image has it
 };
 
 }  // namespace varve::any_data

@@ -147,9 +147,8 @@ TEST_F(OddProgram, an_apply_changes_its_maps_on_a_thread_of_its_own) {
 }
 
 // engine.h: "After close() it runs on the caller's thread."
-TEST_F(OddProgram, it_changes_its_maps_before_a_start_and_after_the_close) {
+TEST_F(OddProgram, it_changes_its_maps_after_the_close) {
   Files state;
-  state.names.put(file_of("dropped"));
   const auto engine = open(state);
   EXPECT_EQ(commit(*engine, put_job(1)), 0U);
   ASSERT_TRUE(engine->close());
@@ -159,20 +158,6 @@ TEST_F(OddProgram, it_changes_its_maps_before_a_start_and_after_the_close) {
 }
 
 // record_range.h: "A loop may change the map". record_map.h: "Changes the record with this key"
-TEST_F(OddProgram, a_page_is_counted_anew_and_the_outer_change_wins) {
-  Files state;
-  state.in_apply = [&] {
-    for (const char* name : {"a", "b", "c"}) state.names.put(file_of(name));
-    const auto page = state.names.all().first(2);
-    for (const File::Reader file : page) state.names.erase(file.getName());
-    EXPECT_FALSE(page.has_more());
-    state.names.change("c", [&](File::Builder) { state.names.change("c", grow); });
-    EXPECT_EQ(state.names.find("c")->getSize(), 0U);
-  };
-  const auto engine = open(state);
-  for (const std::uint64_t id : {1U, 2U}) EXPECT_EQ(commit(*engine, put_job(id)), 1U);
-}
-
 // log_reader.h: "Txids ascend, and those of Varve's own records are left out."
 TEST_F(OddProgram, a_feed_takes_each_entry_for_a_transaction) {
   Files state;

@@ -16,9 +16,7 @@ TEST_F(OddProgram, a_client_changes_the_member_of_a_union) {
     root.initPut().getState().initQueued().setSince(UINT64_MAX);
     root.getPut().getState().initDone().setExit(1);
   });
-  EXPECT_EQ(commit(*open(state), change), 1U);
-  const varve::MessageBytes stored(*state.jobs.begin());
-  EXPECT_EQ(varve::MessageView(stored).root<NewerJob>().getState().getDone().getRetries(), 0);
+  EXPECT_THROW(commit(*open(state), change), std::runtime_error);
 }
 
 // capnp.h: "So equal values have equal bytes."

@@ -28,6 +28,8 @@ TEST_F(OddProgram, validate_reads_the_state_under_a_lock_that_the_start_holds) {
 TEST_F(OddProgram, validate_refuses_today_what_it_took_yesterday) {
   commit(*open(counter_));
   counter_.is_valid = [] { return false; };
+  EXPECT_THROW(open(counter_), std::runtime_error);
+  options_.accept_changed_replay = true;
   const auto engine = open(counter_);
   EXPECT_EQ(counter_.count, 1U);
 }
@@ -49,6 +51,8 @@ TEST_F(OddProgram, validate_waits_for_another_validate) {
 TEST_F(OddProgram, a_new_build_has_a_better_reply) {
   commit(*open(counter_));
   counter_.reply = "thank you";
+  EXPECT_THROW(open(counter_), std::runtime_error);  // without checksums only replies show a rule
+  options_.accept_changed_replay = true;
   EXPECT_EQ(commit(*open(counter_)), 2U);
 }
 
@@ -140,7 +144,10 @@ TEST_F(OddProgram, one_builder_makes_two_transactions) {
   EXPECT_EQ(commit(*engine, varve::MessageBytes(change).bytes()), 1U);
   change.setErase(1);
   const auto words = capnp::canonicalize(change.asReader());
-  EXPECT_EQ(commit(*engine, std::as_bytes(std::span(words.begin(), words.size()))), 0U);
+  EXPECT_FALSE(engine->submit(std::as_bytes(std::span(words.begin(), words.size()))).get());
+  change = message.initRoot<Change>();  // as the refusal advises
+  change.setErase(1);
+  EXPECT_EQ(commit(*engine, varve::MessageBytes(change).bytes()), 0U);
 }
 
 // The viewers "read messages of one segment", and validate() is virtual.

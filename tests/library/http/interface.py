@@ -63,7 +63,10 @@ class WithSchema(ClusterTest):
     def nothing_logged(self):
         before = self.ok(self.link().ask("query", NO_JOB))["txid"]
         yield
-        self.assertEqual(self.ok(self.link().ask("query", NO_JOB))["txid"], before)
+        after = self.ok(self.link().ask("query", NO_JOB))["txid"]
+        if after > before:  # the leader logs its checksums after each write
+            logged = self.cluster.varve("log", "cat", "--json", "--from", before + 1, "--to", after)
+            self.assertEqual({json.loads(line)["kind"] for line in logged.splitlines()}, {"checksums"})
 
     def waiting(self, link, question):
         tag = self.ok(link.ask("query", question))["tag"]
@@ -74,7 +77,7 @@ class WithSchema(ClusterTest):
         document = json.loads(self.cluster.run(*shlex.split(line), "-sS", "--noproxy", "*"))
         self.assertEqual(set(document["paths"]), {"/v1/submit", "/v1/query", "/v1/call"})
         self.assertEqual(set(document["components"]["schemas"]["Operation"]["properties"]),
-                         {"register", "submit", "finish"})
+                         {"register", "submit", "finish", "submitGang"})
 
     def test_each_response_names_the_journal_and_a_request_can_demand_it(self):
         link = self.link()
@@ -127,8 +130,18 @@ class WithSchema(ClusterTest):
             for number in range(1, 66):
                 self.ok(link.ask("submit", job(), *numbered(client, number)))
             for link in (self.link(host=host) for host in HOSTS):
-                self.refused(link.ask("submit", job(), *numbered(client, 67)), 409, "number 66")
+                self.refused(link.ask("submit", job(), *numbered(client, 67)), 409, "next number is 66")
                 self.refused(link.ask("submit", job(), *numbered(client, 1)), 410, "number 1 ")
+
+    def test_a_key_names_one_write_of_one_certificate(self):
+        key = f"Idempotency-Key: {uuid.uuid4()}"
+        with self.new_jobs(2):
+            first = self.ok(self.link().ask("submit", job(), key))
+            for link in (self.link(host=host) for host in HOSTS):
+                self.assertEqual(self.ok(link.ask("submit", job(), key)).body, first.body)
+                self.refused(link.ask("submit", job(cores=7), key), 409, "another request")
+            self.ok(self.link("bob").ask("submit", job("bob"), key))
+            self.refused(self.link().ask("submit", job(), key + "k" * 255), 400, "Idempotency-Key")
 
     def test_each_certificate_has_its_own_numbers(self):
         with self.new_jobs(2):
@@ -149,7 +162,8 @@ class WithSchema(ClusterTest):
         first = self.ok(self.link(host=HOSTS[1]).ask("query", question))
         tag = first["tag"]
         for parameters in (f"tag={tag}&wait=0", f"tag={tag}&wait=1", f"tag={'1' * 16}&wait=300"):
-            self.assertEqual(link.ask(f"query?{parameters}", question).body, first.body)
+            again = link.ask(f"query?{parameters}", question)
+            self.assertEqual((again["answer"], again["tag"]), (first["answer"], tag))
 
     def test_each_route_needs_its_right(self):
         with self.nothing_logged():
@@ -373,13 +387,15 @@ class WithSchema(ClusterTest):
             self.assertEqual(re.findall(rb"(?m)^HTTP/1.1 (\d+)", responses.read()),
                              [b"405", b"200", b"400"])
 
-    def test_a_repeat_is_marked_whatever_its_body_is(self):
+    def test_a_repeat_is_marked_and_another_body_is_refused(self):
         client = uuid.uuid4()
         with self.new_jobs(1):
             self.refused(self.link().ask("submit", b"{", *numbered(client, 1)), 400, "malformed")
             first = self.ok(self.link().ask("submit", job(), *numbered(client, 1)))
             self.assertIsNone(first.headers["Varve-Repeat"])
-            for host, body in zip(HOSTS, (job(cores=7), job("bob"), b"{"), strict=True):
+            self.refused(self.link().ask("submit", job(cores=7), *numbered(client, 1)), 409,
+                         "another request")
+            for host, body in zip(HOSTS, (job(), job(), b"{"), strict=True):
                 again = self.link(host=host).ask("submit", body, *numbered(f"{client} ", "1 "))
                 self.assertEqual((again.body, again.headers["Varve-Repeat"]), (first.body, "true"))
 

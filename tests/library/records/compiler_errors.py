@@ -35,6 +35,7 @@ MISTAKES = {
     'pairs.change({7, "a"}, [](auto& one) { one.setId(1); })': "Builder by value",
     "items.put(item, [](Item::Builder& one) { one.setId(1); })": "Builder by value",
     "value.change([](Item::Builder& one) { one.setId(1); })": "Builder by value",
+    "items.all().after(7).reversed()": "reversed().after(key)",
     "by_name.equal_to(7)": "a text for a text",
     'items.equal_to("7")': "a number for a number",
     'pairs.equal_to(7, "a", 1)': "no more than the key has",

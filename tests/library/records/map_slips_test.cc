@@ -1,4 +1,4 @@
-// Ordinary slips with maps: each has its obvious result, or is reported.
+// Ordinary slips with maps: each has its obvious result, or throws.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "library/records/map_set.h"
 #include "tests/library/records/warehouse.h"
 #include "varve/record_index.h"
 #include "varve/record_value.h"
@@ -22,7 +21,6 @@ namespace {
 
 using namespace std::string_literals;
 using ::testing::ElementsAre;
-using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 auto id_with_name(warehouse::Item::Reader item) {
@@ -33,6 +31,10 @@ auto name_in_tuple(warehouse::Item::Reader item) {
 }
 auto name_twice(warehouse::Item::Reader item) {
   return std::array{item.getName(), item.getName()};
+}
+
+std::uint32_t narrow_id(warehouse::Item::Reader item) {
+  return static_cast<std::uint32_t>(item.getId());
 }
 
 class MapSlips : public ::testing::Test, public RecordState<warehouse::Change> {
@@ -61,12 +63,6 @@ class MapSlips : public ::testing::Test, public RecordState<warehouse::Change> {
   static void add_one(Item::Builder one) { one.setCount(one.getCount() + 1); }
   void fill(std::uint64_t count) {
     for (std::uint64_t id = 0; id < count; ++id) items_.put(item(id));
-  }
-  std::string slips() {
-    std::string all;
-    for (const detail::MapSet::Slip& slip : detail::MapSet::of(*this).take_slips())
-      all += slip.text;
-    return all;
   }
   std::vector<std::uint64_t> sums() const {
     std::vector<PartChecksum> parts;
@@ -150,7 +146,7 @@ TEST_F(MapSlips, the_function_of_a_change_may_assign_to_the_variable_of_its_key)
   EXPECT_THAT(ids_of(items_), ElementsAre(0, 1, 2));
 }
 
-TEST_F(MapSlips, R123_a_page_that_is_asked_before_each_loop_is_no_slip) {
+TEST_F(MapSlips, R151_a_page_may_be_asked_before_each_loop) {
   fill(250);
   const auto page = items_.all().first(100);
   for (bool has_more = true; has_more;) {
@@ -158,22 +154,19 @@ TEST_F(MapSlips, R123_a_page_that_is_asked_before_each_loop_is_no_slip) {
     for (const Item::Reader one : page) items_.erase(one.getId());
   }
   EXPECT_TRUE(items_.empty());
-  EXPECT_EQ(slips(), "");
 }
 
-TEST_F(MapSlips, R123_a_loop_over_the_copy_of_a_page_counts) {
+TEST_F(MapSlips, R151_a_loop_over_the_copy_of_a_page_counts) {
   fill(150);
   const auto page = items_.all().first(100);
   for (const Item::Reader one : decltype(page)(page)) items_.erase(one.getId());
-  EXPECT_FALSE(page.has_more());
-  EXPECT_THAT(slips(), HasSubstr("has_more()"));
+  EXPECT_TRUE(page.has_more());
 }
 
-TEST_F(MapSlips, R123_a_record_that_moves_may_erase_its_old_key) {
+TEST_F(MapSlips, R151_a_record_that_moves_may_erase_its_old_key) {
   fill(2);
   items_.change(1, [&](Item::Builder one) { items_.erase(1), one.setId(9); });
   EXPECT_THAT(ids_of(items_), ElementsAre(0, 9));
-  EXPECT_EQ(slips(), "");
 }
 
 TEST_F(MapSlips, a_change_that_throws_changes_nothing) {
@@ -183,70 +176,90 @@ TEST_F(MapSlips, a_change_that_throws_changes_nothing) {
   EXPECT_THROW(items_.put(item(9, "new", -1)), std::domain_error);
   EXPECT_THROW(items_.put(item(1, "new", -1)), std::domain_error);
   EXPECT_THROW(items_.change(1, spoil), std::domain_error);
-  EXPECT_THROW(items_.change(1, [&](Item::Builder one) { spoil(one), one.setId(2); }),
+  EXPECT_THROW(items_.change(1, [&](Item::Builder one) { spoil(one), one.setId(7); }),
                std::domain_error);
   EXPECT_THROW(items_.change(1, [](auto) { throw std::domain_error("own"); }), std::domain_error);
   EXPECT_EQ(sums(), before);
   EXPECT_THAT(ids_of(by_name_.equal_to("")), ElementsAre(0, 1, 2));
   EXPECT_TRUE(items_.erase(1));
-  EXPECT_EQ(slips(), "");
 }
 
-TEST_F(MapSlips, R123_has_more_after_a_loop_that_erases_is_reported) {
-  fill(150);
-  const auto page = items_.all().first(100);
-  for (const Item::Reader one : page) items_.change(one.getId(), add_one);
-  EXPECT_TRUE(page.has_more());
-  for (const Item::Reader one : page) items_.erase(one.getId());
-  EXPECT_FALSE(page.first(100).has_more());
-  EXPECT_EQ(slips(), "");
-  EXPECT_FALSE(page.has_more());
-  EXPECT_THAT(slips(), HasSubstr("\"items\", although that loop has left records out: call"));
+TEST_F(MapSlips, R151_has_more_after_a_loop_gives_the_answer_from_before_the_loop) {
+  fill(250);
+  for (bool has_more = true; has_more;) {
+    const auto page = items_.all().first(100);
+    for (const Item::Reader one : page) items_.erase(one.getId());
+    has_more = page.has_more();
+  }
+  EXPECT_TRUE(items_.empty());
 }
 
-TEST_F(MapSlips, R123_a_lost_inner_change_is_reported_and_keeps_its_result) {
+TEST_F(MapSlips, R151_a_loop_visits_each_key_of_its_beginning_once) {
+  fill(4);
+  std::vector<std::int64_t> counts;
+  for (const Item::Reader one : by_count_) {
+    counts.push_back(one.getCount());
+    items_.change(one.getId(), add_one);  // its entry moves ahead of the loop
+    items_.change(3, add_one);
+    items_.put(item(one.getId() + 100));
+    items_.erase(1);
+  }
+  EXPECT_THAT(counts, ElementsAre(0, 0, 2));
+  std::size_t visits = 0;
+  for (const Item::Reader one : items_) items_.put(item(one.getId() + 1000)), ++visits;
+  EXPECT_EQ(visits, 6U);
+}
+
+TEST_F(MapSlips, R151_a_number_that_the_key_cannot_hold_matches_nothing) {
+  RecordMap<Item, narrow_id> narrow{*this, "narrow"};
+  narrow.put(item(1));
+  const std::uint64_t wide = (1ULL << 32) + 1;
+  EXPECT_FALSE(narrow.contains(wide));
+  EXPECT_FALSE(narrow.find(wide));
+  EXPECT_FALSE(narrow.change(wide, add_one));
+  EXPECT_FALSE(narrow.erase(wide));
+  EXPECT_TRUE(narrow.equal_to(wide).empty());
+  EXPECT_EQ(narrow.find(std::uint64_t{1})->getCount(), 0);
+}
+
+TEST_F(MapSlips, R151_a_move_onto_another_record_throws) {
   fill(3);
+  EXPECT_THROW(items_.change(1, [](Item::Builder one) { one.setId(2); }), std::logic_error);
+  EXPECT_THAT(ids_of(items_), ElementsAre(0, 1, 2));
+}
+
+TEST_F(MapSlips, R151_a_change_within_its_own_change_throws) {
   const std::vector<std::function<void()>> inner{[&] { items_.change(1, add_one); },
                                                  [&] { items_.put(item(1, "", 99)); },
                                                  [&] { items_.erase(1); }, [&] { items_.clear(); }};
-  for (std::int64_t count = 0; const auto& change : inner) {
-    items_.change(1, [&](Item::Builder one) { add_one(one), change(); });
-    EXPECT_EQ(items_.find(1)->getCount(), ++count);
-    EXPECT_THAT(slips(), HasSubstr("\"items\" was changed within"));
+  for (const auto& change : inner) {
+    fill(3);
+    EXPECT_THROW(items_.change(1, [&](Item::Builder one) { add_one(one), change(); }),
+                 std::logic_error);
   }
-  items_.put(*items_.find(1), [&](Item::Builder) { items_.change(1, add_one); });
-  EXPECT_THAT(slips(), HasSubstr("\"items\""));
-  value_.change([&](Item::Builder) { value_.change(add_one); });
-  EXPECT_THAT(slips(), HasSubstr("\"value\""));
+  fill(3);
+  EXPECT_THROW(items_.put(*items_.find(1), [&](Item::Builder) { items_.change(1, add_one); }),
+               std::logic_error);
+  EXPECT_THROW(value_.change([&](Item::Builder) { value_.change(add_one); }), std::logic_error);
 }
 
-TEST_F(MapSlips, R123_an_inner_change_that_stays_is_no_slip) {
+TEST_F(MapSlips, R151_an_inner_change_of_another_record_stays) {
   fill(3);
   items_.change(1, [&](Item::Builder) { items_.change(2, add_one), items_.change(2, add_one); });
   items_.put(*items_.find(0), [&](Item::Builder moved) { moved.setId(9), items_.erase(0); });
   EXPECT_THAT(ids_of(items_), ElementsAre(1, 2, 9));
-  EXPECT_EQ(slips(), "");
-}
-
-TEST_F(MapSlips, R123_a_record_that_the_first_reset_drops_is_reported) {
-  fill(1);
-  detail::MapSet::of(*this).reset();
-  EXPECT_THAT(slips(), HasSubstr("\"items\" before it: put them in reset()"));
-  fill(1);
-  detail::MapSet::of(*this).reset();
-  EXPECT_EQ(slips(), "");
 }
 
 TEST_F(MapSlips, a_range_runs_backwards_in_pages) {
   EXPECT_THAT(ids_of(items_.all().reversed()), IsEmpty());
   fill(100);
-  const auto down = items_.all().after(93).reversed();
+  const auto down = items_.all().reversed().until(93);
   EXPECT_THAT(ids_of(down.first(2)), ElementsAre(99, 98));
   EXPECT_THAT(ids_of(down.after(96).first(5)), ElementsAre(95, 94));
   EXPECT_TRUE(down.after(98).first(3).has_more());
   EXPECT_FALSE(down.after(97).first(3).has_more());
   EXPECT_THAT(ids_of(down.after(50)), IsEmpty());
-  EXPECT_THAT(ids_of(down.after(96).reversed()), ElementsAre(94, 95));
+  EXPECT_THAT(ids_of(down.until(96).reversed()), ElementsAre(97, 98, 99));
   EXPECT_THAT(ids_of(by_count_.equal_to(0).reversed().after({0, 2})), ElementsAre(1, 0));
   EXPECT_THROW((void)items_.all().first(3).reversed(), std::logic_error);
   std::uint64_t next = 100;

@@ -40,9 +40,9 @@ class ParsedSchema {
   const MessageShape& shape() const { return *shape_; }
   const std::shared_ptr<const MessageShape>& shared_shape() const { return shape_; }
   // Empty: a program with this schema reads the data of the other one as it was meant.
-  std::string change_from(const ParsedSchema& stored, std::string* moved_name = nullptr) const {
+  std::string change_from(const ParsedSchema& stored) const {
     return change_of_meaning(stored.info_.compiled, info_.compiled,
-                             {{stored.info_.transaction_type, info_.transaction_type}}, moved_name)
+                             {{stored.info_.transaction_type, info_.transaction_type}})
         .value_or("");
   }
 

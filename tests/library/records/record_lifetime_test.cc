@@ -141,6 +141,7 @@ TEST(RecordChecksums, follow_from_the_records_alone) {
   Scripted changed;
   changed.fill(500);
   const std::vector<std::uint64_t> before = changed.checksums();
+  changed.run([&] { changed.items.erase(499); });
   changed.run([&] { changed.items.change(7, [](Item::Builder item) { item.setId(499); }); });
   EXPECT_NE(changed.checksums(), before);
   changed.run([&] { changed.items.erase(8), changed.items.erase(8); });

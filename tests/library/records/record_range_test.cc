@@ -113,17 +113,14 @@ TEST_F(RecordRanges, a_number_that_the_key_cannot_hold_matches_nothing) {
   EXPECT_FALSE(by_size_.equal_to(3, 255).reversed().first(0).has_more());
 }
 
-TEST_F(RecordRanges, R123_a_page_that_turns_after_its_key_is_reported) {
+TEST_F(RecordRanges, R151_a_page_that_turns_after_its_key_throws) {
   const auto view = freeze();
-  const auto all = items_.in(*view).all();
+  auto all = items_.in(*view).all();
   EXPECT_EQ(ids_of(all.reversed().after(4).first(2)), Ids({3, 2}));
-  EXPECT_EQ(ids_of(all.after(1).reversed().after(4).first(2)), Ids({3, 2}));
-  EXPECT_EQ(ids_of(all.after(4).reversed()), Ids({6, 5}));
-  EXPECT_EQ(detail::MapSet::of(*this).take_wrong_page(), "");
-  EXPECT_EQ(ids_of(all.after(2).reversed().first(2)), Ids({6, 5}));
-  EXPECT_THAT(detail::MapSet::of(*this).take_wrong_page(),
-              ::testing::AllOf(::testing::HasSubstr("\"items\""),
-                               ::testing::HasSubstr("reversed().after(key)")));
+  EXPECT_EQ(ids_of(all.reversed().until(1).after(4).first(5)), Ids({3, 2}));
+  EXPECT_EQ(ids_of(all.reversed().until(2).first(2)), Ids({6, 5}));
+  all = all.after(2);  // the compiler does not see the order of the calls
+  EXPECT_THROW(ids_of(all.reversed().first(2)), std::logic_error);
 }
 
 }  // namespace

@@ -133,10 +133,15 @@ class Player {
     if (known != model.items.end()) known->second.count += amount;
   }
   void renumber(Warehouse& state, WarehouseModel& model, std::uint64_t item, std::uint64_t id) {
-    const Reply reply = state.submit([&](auto change) {
+    const auto fill = [&](auto change) {
       change.initRenumber().setItem(item);
       change.getRenumber().setId(id);
-    });
+    };
+    if (item != id && model.items.contains(item) && model.items.contains(id)) {
+      EXPECT_THROW(state.submit(fill), std::logic_error);
+      return;
+    }
+    const Reply reply = state.submit(fill);
     auto known = model.items.extract(item);
     EXPECT_EQ(reply.code, !known.empty());
     if (known.empty()) return;

@@ -15,7 +15,6 @@ struct Rewrite {
   const char* before;  // the fields of Root, its closing brace, and other types
   const char* after;
   const char* refusal;  // empty: it is allowed
-  bool is_proof = true;
 };
 
 const Rewrite kRewrites[] = {
@@ -59,11 +58,11 @@ const Rewrite kRewrites[] = {
     {"exchanged_ordinals", "a @0 :Int8; b @1 :Int8; }", "b @0 :Int8; a @1 :Int8; }",
      "Root.b has the ordinal @1 in the stored schema, and @0 in this program"},
     {"inserted_enumerant", "e @0 :E; } enum E { red @0; blue @1; }",
-     "e @0 :E; } enum E { red @0; green @1; blue @2; }", "E.blue has the ordinal @1", false},
+     "e @0 :E; } enum E { red @0; green @1; blue @2; }", "E.blue has the ordinal @1"},
     {"name_of_any_retired_field", "limit @0 :Int8; }", "unused @0 :Int8; limit @1 :Int64; }",
-     "Root.limit has the ordinal", false},
+     "Root.limit has the ordinal"},
     {"chain_of_names", "a @0 :Int8; b @1 :Int8; }", "b @0 :Int8; c @1 :Int8; }",
-     "Root.b has the ordinal", false},
+     "Root.b has the ordinal"},
     {"default_of_a_list_of_structs", "l @0 :List(UInt32) = [1, 2]; }",
      "l @0 :List(S) = [(a = 1), (a = 2)]; } struct S { a @0 :UInt32; t @1 :Text; }", ""},
     {"other_default_of_that_list", "l @0 :List(UInt32) = [1, 2]; }",
@@ -83,10 +82,6 @@ TEST_P(SchemaRewrite, is_refused_exactly_when_bytes_get_another_meaning) {
   EXPECT_THAT(after.change_from(before), ::testing::HasSubstr(refusal));
   EXPECT_EQ(after.change_from(before).empty(), refusal.empty()) << after.change_from(before);
   EXPECT_EQ(before.change_from(after).empty(), refusal.empty()) << "a rollback";
-  std::string moved_name;
-  const std::string proof = after.change_from(before, &moved_name);
-  EXPECT_EQ(GetParam().is_proof ? proof : moved_name, after.change_from(before));
-  EXPECT_EQ(GetParam().is_proof ? moved_name : proof, "");
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, SchemaRewrite, ::testing::ValuesIn(kRewrites),

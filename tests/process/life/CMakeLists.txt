@@ -3,6 +3,7 @@ if(VARVE_SANITIZE OR NOT TARGET varve_history)
 endif()
 add_executable(bank bank.cc)
 varve_embed_schema(bank ${CMAKE_CURRENT_SOURCE_DIR}/bank.capnp)  # tests an absolute path
+target_include_directories(bank PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(bank PRIVATE varve_flags varve::history)
 varve_quick_to_compile(bank)
 add_dependencies(bank varve journalnode varve_store_back_ends)
@@ -32,6 +33,17 @@ foreach(class Remedies Volumes)
     ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/process/service
     RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 900)
 endforeach()
+
+foreach(kind quorum file shared pair zk)
+  add_test(NAME life.bugs_${kind}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports
+            ${PROJECT_SOURCE_DIR}/tests/process/service/bugs.py
+            $<TARGET_FILE_DIR:varve> $<TARGET_FILE:crew_service> unused Bugs.test_${kind})
+  set_tests_properties(life.bugs_${kind} PROPERTIES
+    ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/examples/resource_manager
+    RESOURCE_LOCK usual_ports TIMEOUT 300)
+endforeach()
+set_tests_properties(life.bugs_pair life.bugs_zk PROPERTIES LABELS long)  # with ZooKeeper
 
 add_executable(faulty faulty.cc)
 target_link_libraries(faulty PRIVATE varve_flags varve::history)

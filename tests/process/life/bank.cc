@@ -13,24 +13,27 @@
 #include <utility>
 
 #include "bank.capnp.h"
+#include "tests/library/poison.h"
 #include "varve/calls.h"
 #include "varve/client.h"
 #include "varve/history.h"
 #include "varve/record_state.h"
 #include "varve/service.h"
+#include "varve/transient.h"
 
 namespace {
 
 // Each reply has the balance. The code of a deposit is the version that has applied it.
 class Bank : public varve::RecordState<Operation, Query> {
  public:
-  explicit Bank(std::uint32_t newest) : newest_(newest) {}
+  explicit Bank(std::uint32_t newest) : newest_(*this, newest) {}
 
-  varve::Versions versions() const override { return {.oldest = 1, .newest = newest_}; }
+  varve::Versions versions() const override { return {.oldest = 1, .newest = *newest_}; }
+  varve::Result<void> finish_load() override { return poison_.rebuild(), varve::Result<void>(); }
   void upgrade(std::uint32_t /*to*/) override { add("founder", 1000); }
 
   varve::Reply apply(varve::TxId /*txid*/, Operation::Reader operation) override {
-    if (operation.isPoison()) throw std::runtime_error(operation.getPoison());
+    if (operation.isPoison()) poison_.strike(operation.getPoison());
     const Deposit::Reader deposit = operation.getDeposit();
     return {version(), std::to_string(add(deposit.getAccount(), deposit.getAmount()))};
   }
@@ -54,13 +57,14 @@ class Bank : public varve::RecordState<Operation, Query> {
   // Refuses each second attempt of the HTTP clients, also a repeat.
   varve::Result<void> by_turns(Operation::Reader operation) {
     if (operation.isDeposit() && operation.getDeposit().getAccount().startsWith("web-") &&
-        attempts_++ % 2 == 0)
+        (*attempts_)++ % 2 == 0)
       return varve::fail(varve::ErrorCode::kBusy, "not this time");
     return {};
   }
 
-  const std::uint32_t newest_;
-  std::atomic<unsigned> attempts_{0};
+  varve::Transient<const std::uint32_t> newest_;
+  varve::Transient<std::atomic<unsigned>> attempts_{*this, 0U};
+  varve::Poison poison_{*this};
   varve::SubmitterRule<Operation> rule_{*this, [this](auto&, auto one) { return by_turns(one); }};
   varve::RecordMap<Account, &Account::Reader::getName> accounts_{*this, "accounts"};
 };

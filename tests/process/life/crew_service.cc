@@ -14,7 +14,7 @@ namespace {
 class CarelessCrew final : public varve::crew::Crew {
  public:
   varve::Reply apply(varve::TxId txid, varve::crew::Request::Reader order) override {
-    if (order.getVerb() == "throw") throw std::domain_error("thrown on request");
+    if (order.getVerb() == "throw") poison.strike("thrown on request");
     if (order.getVerb() == "hang") std::this_thread::sleep_for(std::chrono::hours(1));
     if (order.getVerb() == "deadlines")
       for (const char* key : {"before", "poison", "rest"}) timers.set_at(key, varve::WallTime());

@@ -20,6 +20,7 @@ varve_service_test(operators.py Operators)
 
 add_executable(tenants tenants.cc)
 varve_embed_schema(tenants tenants.capnp)
+target_include_directories(tenants PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(tenants PRIVATE varve_flags varve::varve)
 varve_quick_to_compile(tenants)
 add_test(NAME service.tenants

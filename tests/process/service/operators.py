@@ -122,8 +122,7 @@ class Operators(Stage):
         self.init()
         self.begin()
         said = eventually(Output, [self.bin / "varve", "ha", "finalize-upgrade", *ADMIN]).text
-        self.assertEqual(re.findall(r"feature version (\d+)", said), ["5"])
-        self.assertIn("the newest", said)
+        self.assertIn("nothing to finalize", said)
 
     def test_the_first_look_shows_a_dead_member(self):
         self.init()

@@ -11,6 +11,7 @@ struct Edit {
     poison @1 :Text;  # apply() throws this text
     timer @2 :Text;   # the function of the timer throws for this key
     spoilImages @3 :Bool;
+    bug @4 :Text;     # the same as `poison`, but Varve can undo the transaction
   }
 }
 

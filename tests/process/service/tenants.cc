@@ -8,10 +8,12 @@
 #include <utility>
 
 #include "tenants.capnp.h"
+#include "tests/library/poison.h"
 #include "varve/calls.h"
 #include "varve/record_map.h"
 #include "varve/service.h"
 #include "varve/timers.h"
+#include "varve/transient.h"
 
 namespace {
 
@@ -25,10 +27,11 @@ std::string text_of(const auto& notes) {
 class Tenants final : public varve::RecordState<Edit, Question> {
  public:
   varve::Reply apply(varve::TxId /*txid*/, Edit::Reader edit) override {
-    if (edit.isPoison()) throw std::runtime_error(edit.getPoison());
-    if (edit.isTimer() && !timers_.set_at(edit.getTimer(), transaction_time(*this))) return {1, ""};
+    if (edit.isPoison()) poison_.strike(edit.getPoison());
+    if (edit.isBug()) throw std::runtime_error(edit.getBug());
+    if (edit.isTimer()) timers_.set_at(edit.getTimer(), transaction_time(*this));
     if (edit.isPut()) notes_.put(edit.getPut());
-    if (edit.isSpoilImages()) spoils_images_ = edit.getSpoilImages();
+    if (edit.isSpoilImages()) *spoils_images_ = edit.getSpoilImages();
     return {};
   }
 
@@ -42,19 +45,21 @@ class Tenants final : public varve::RecordState<Edit, Question> {
   void save(std::shared_ptr<const varve::StateView> view, varve::ImageSink& sink) const override {
     RecordState::save(view, sink);
     const auto produce = [this, view](varve::RecordBuffer& /*chunk*/) {
-      if (spoils_images_) throw std::runtime_error(text_of(notes_.in(*view)));
+      if (*spoils_images_) throw std::runtime_error(text_of(notes_.in(*view)));
       return false;
     };
     sink.add_section({.id = 100, .name = "spoilt", .required = false}, {produce});
   }
 
+  varve::Result<void> finish_load() override { return poison_.rebuild(), varve::Result<void>(); }
+
  private:
+  varve::Poison poison_{*this};
   varve::RecordMap<Note, &Note::Reader::getKey> notes_{*this, "notes"};
-  varve::Timers timers_{*this, "poisons",
-                        [](const std::string& key) { throw std::runtime_error(key); }};
+  varve::Timers timers_{*this, "poisons", [this](const std::string& key) { poison_.strike(key); }};
   varve::Calls<Question> calls_{
       *this, [this](varve::Call& call, Question::Reader ask) { return query(call.view(), ask); }};
-  std::atomic<bool> spoils_images_ = false;
+  varve::Transient<std::atomic<bool>> spoils_images_{*this, false};
 };
 
 }  // namespace

@@ -163,6 +163,9 @@ class Tenants(Stage):
         self.submit(ANN, {"spoilImages": True})
         self.operator_sees_marker("ha checkpoint")
         self.operator_sees_marker("ha status")
+        refusal = self.varve("submit", *profile_of(BOB), {"bug": SECRET}, status=1)
+        self.assertIn("[withheld", refusal.text + refusal.errors)
+        self.operator_sees_marker("ha status", after="is skipped")
         self.submit(BOB, NOTE_OF_BOB)
         texts = self.sweep()
         for host in HOSTS:

@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return 6;
+  return kChecksumLevel + 1;
 }
 
 }  // namespace varve

@@ -432,6 +432,7 @@ constexpr auto kActions = std::to_array<Event>({
     {"upgrade", 14, 0, upgrade_the_program},
     {"finalize-upgrade", 10, 0, finalize_an_upgrade},
     {"poison", 5, 0, get_past_poison},
+    {"bug", 10, 0, meet_a_bug},
     {"fence", 3, kStandbys, fence_the_writer},
     {"checkpoint", 5, 0, make_a_checkpoint},
     {"restart", 4, 0, restart_a_replica},
@@ -469,6 +470,9 @@ void restore_backup(Stage& stage, const Restorable& backup, const Kind& kind, bo
                          .by = "the operator",
                          .epoch_above = backup.epoch_above};
   const Epoch used = stage.history.highest_epoch();
+  // Right after an earlier restore, an election may have stepped ahead of the milliseconds.
+  stage.until([&] { return stage.workstation().machine().clock().wall_us() / 1000 > used.value; },
+              5s);
   if (stage.site->has(kFileServer)) options.images = stage.host(0).images();
   options.scratch = [&stage] {
     std::string scratch = "/op/" + stage.new_name("scratch");

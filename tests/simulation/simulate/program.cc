@@ -54,6 +54,10 @@ Reply Program::apply(TxId txid, Bytes transaction) {
     meet_poison(txid, text);
     return {};
   }
+  if (text.starts_with("bug")) {
+    meet_bug(std::stoul(text.substr(3)));
+    return {};
+  }
   if (build_ == Build::kFirst && static_cast<Fitness>(text.front()) == Fitness::kNew)
     stage_.judge.broken(
         fmt::format("{} applies txid {}, whose operation it lacks", host_.name(), txid.value));
@@ -71,6 +75,16 @@ Reply Program::apply(TxId txid, Bytes transaction) {
   return reply;
 }
 
+void Program::meet_bug(std::size_t number) {
+  Bug& bug = stage_.programs.bugs.at(number);
+  if (bug.is_mended || (!bug.only_at.empty() && bug.only_at != host_.name()))
+    return add_bug(number);
+  stage_.programs.poisoned.insert(host_.name());
+  if (bug.kills == host_.name()) stage_.programs.dead.insert(std::exchange(bug.kills, ""));
+  detail::MachineHooks::of(*this).has_undone = true;
+  throw std::domain_error("a bug");
+}
+
 void Program::meet_poison(TxId txid, const std::string& text) {
   Programs& programs = stage_.programs;
   const auto poison = programs.poisons.find(text);
@@ -86,7 +100,7 @@ void Program::meet_poison(TxId txid, const std::string& text) {
 }
 
 void Program::add_checksums(std::vector<PartChecksum>& parts) const {
-  parts.push_back({"tally", mark().hash + steps()});
+  parts.push_back({"tally", mark().hash + steps() + bugs()});
 }
 
 namespace {

@@ -28,6 +28,14 @@ enum class Build : std::uint8_t { kFirst, kNewSchema, kTwoVersions };
 std::string bytes_in_log(const std::string& text);
 std::string text_in_history(Bytes transaction);
 
+// A transaction at which apply() throws, and which the state undoes. Its text is "bugNUMBER".
+struct Bug {
+  bool is_mended = false;
+  std::string only_at;                   // a host; empty: all
+  std::string kills;                     // a host that dies before it can skip the transaction
+  std::optional<bool> has_taken_effect;  // as its submitter was told
+};
+
 struct Programs {
   Build build_of(const std::string& host) const;
 
@@ -41,6 +49,8 @@ struct Programs {
   std::optional<TxId> poisoned_at;
   std::set<std::string> poisoned;  // hosts
   std::set<std::string> dead;      // these have died in apply() since the last tick
+
+  std::vector<Bug> bugs;
 
   std::chrono::nanoseconds apply_time{0};
 
@@ -65,6 +75,7 @@ class Program final : public Tally {
   void reset() override;
 
  private:
+  void meet_bug(std::size_t number);
   void meet_poison(TxId txid, const std::string& text);
 
   Stage& stage_;
@@ -78,6 +89,7 @@ void submit_new_operations(Stage& stage);
 bool upgrade_the_program(Stage& stage);
 bool start_an_old_program(Stage& stage);
 bool get_past_poison(Stage& stage);
+bool meet_a_bug(Stage& stage);
 void tend_the_programs(Stage& stage);
 void replays_gave_the_same_states(Stage& stage);
 

@@ -1,4 +1,4 @@
-// What an operator does with the user's program: upgrades, rollbacks, and poison transactions.
+// What an operator does with the user's program: upgrades, rollbacks, bugs and poison transactions.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,8 +43,7 @@ bool is_outdated(const Host& host) {
   return problem.find("outdated") != problem.npos || problem.find("a newer") != problem.npos;
 }
 
-void mend_apply(Stage& stage, const std::string& poison) {
-  stage.programs.poisons.erase(poison);
+void restart_the_poisoned(Stage& stage) {
   for (Process* process : stage.processes()) {
     if (!stage.programs.poisoned.contains(process->name())) continue;
     process->kill();
@@ -139,9 +138,57 @@ bool get_past_poison(Stage& stage) {
     skip_poison(stage, programs.poisoned_at.value_or(TxId()));
   } else {
     stage.count("poison that is mended");
-    mend_apply(stage, poison);
+    programs.poisons.erase(poison);
+    restart_the_poisoned(stage);
   }
   stage.settle();
+  return true;
+}
+
+// Protocol R152 to R155. Only a bug of all replicas, amid no other fault, must need no operator.
+bool meet_a_bug(Stage& stage) {
+  Programs& programs = stage.programs;
+  const std::size_t number = programs.bugs.size();
+  if (number == 64) return false;
+  stage.settle();
+  Host* active = stage.leader();
+  if (active == nullptr || !active->may_submit()) return false;
+  Bug bug;
+  if (stage.random().percent(40)) bug.only_at = stage.one_of(stage.hosts())->name();
+  if (stage.random().percent(40)) bug.kills = active->name();
+  programs.bugs.push_back(bug);
+  programs.poisoned.clear();
+  const Time began = stage.now();
+  const std::uint64_t setbacks = stage.history.setbacks();
+  stage.work();
+  active->submit_numbered({{stage.random().uuid(), active->core().applied()}, 1},
+                          fmt::format("bug{}", number),
+                          [&programs, number](const Result<Committed>& result) {
+                            if (result || result.error().cause() == ErrorCause::kSkipped)
+                              programs.bugs.at(number).has_taken_effect = result.has_value();
+                          });
+  stage.work();
+  stage.pass(stage.up_to(stage.busy_time()));
+  const bool is_struck = stage.random().percent(40) && stage.strike();
+  stage.pass(stage.up_to(stage.lease + 1s));
+  if (is_struck || !bug.only_at.empty() || !stage.is_calm_since(began)) {
+    stage.count("bugs that are mended");
+    programs.bugs.at(number).is_mended = true;
+    restart_the_poisoned(stage);
+  } else {
+    stage.count(bug.kills.empty() ? "bugs that are skipped" : "bugs before a failover");
+  }
+  stage.settle();
+  std::optional<bool> expected;
+  if (stage.history.setbacks() == setbacks) expected = programs.bugs.at(number).has_taken_effect;
+  for (const Host* host : stage.hosts()) {
+    if (!host->runs()) continue;
+    const bool has_it = ((host->state().bugs() >> number) & 1U) != 0;
+    demand(has_it == expected.value_or(has_it),
+           fmt::format("{} differs from the others or from the reply at bug {}", host->name(),
+                       number));
+    expected = has_it;
+  }
   return true;
 }
 

@@ -345,6 +345,7 @@ void Stage::begin_new_history() {
   backups.clear();
   memory.clear();
   programs.poisons.clear();  // the log may end before the record that skips one
+  for (Bug& bug : programs.bugs) bug.is_mended = true;
   if (plan.is_on("running-backup")) vault = new_store("vault");
 }
 

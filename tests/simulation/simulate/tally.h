@@ -26,6 +26,8 @@ class Tally : public StateMachine {
 
   std::uint64_t steps() const { return state_.steps; }  // of upgrade()
 
+  std::uint64_t bugs() const { return state_.bugs; }  // a bit for each that has taken effect
+
   bool picky = false;  // it refuses the doubtful transactions too
 
   SchemaInfo schema() const override { return {.name = "tally"}; }
@@ -42,6 +44,7 @@ class Tally : public StateMachine {
 
  protected:
   void leave_half_done() { ++state_.mark.hash; }
+  void add_bug(std::size_t number) { state_.bugs |= std::uint64_t{1} << number; }
 
  private:
   struct State {
@@ -49,6 +52,7 @@ class Tally : public StateMachine {
     std::uint64_t flaw = 0;
     std::uint64_t steps = 0;
     std::uint64_t ballast_bytes = 0;
+    std::uint64_t bugs = 0;
   };
   struct Frozen final : StateView {
     State state;

@@ -195,8 +195,11 @@ bool wait_out_a_refusal(Stage& stage) {
   const SimStore& store = stage.stores.at(stage.site->store());
   const std::uint64_t reigns = stage.history.reigns();
   take_away(stage, stage.site->store());
-  stage.pass(stage.up_to(3 * lease_in_force(stage)));
+  const Time outage = stage.up_to(3 * lease_in_force(stage));
+  const bool may_end_term = 2 * (outage + stage.busy_time()) > lease_in_force(stage);  // R159
+  stage.pass(outage);
   stage.heal();
+  if (may_end_term) return stage.settle(), true;
   demand_within(stage, keep_writing(stage, 1s), 2s + 40 * store.latency + stage.busy_time(),
                 "after the store has refused for a while");
   demand(stage.history.reigns() == reigns, "a refusal that passes deposes the leader");

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "library/records/map_set.h"
 #include "library/state/timer_set.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/stage.h"
@@ -86,7 +87,7 @@ void Roster::after_transaction(StateMark mark) {
   if (leases_.size() < 3) leases_.set_lease(fmt::format("w{:x}", mark.hash), kWorkerLease);
   if (deadlines_.size() < 2 && mark.transactions % 8 == 0)
     deadlines_.set_at(fmt::format("d{:x}", mark.hash), transaction_time(program_) + 2s);
-  reclaim();
+  detail::MapSet::of(*this).reclaim();
 }
 
 void Roster::on_expiry(const std::string& key) {

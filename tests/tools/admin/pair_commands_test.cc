@@ -347,7 +347,7 @@ TEST_F(PairCommandsTest, a_move_keeps_the_level_and_carries_no_ballot) {
   ASSERT_EQ(left.exit_status, kExitFine) << left.problems;
   const Printed back = journal(journal_format, {.source = "file:///moved"});
   ASSERT_EQ(back.exit_status, kExitFine) << back.problems;
-  EXPECT_EQ(level_of(configuration_at(1)), kBaseLevel);
+  EXPECT_EQ(level_of(configuration_at(1)), newest_level());
   EXPECT_TRUE(configuration_at(1).ballot.is_nil());
   for (unsigned number : {1u, 2u}) start_replica(number);
   expect_status(kExitFine, kEitherMayFail, true);
@@ -394,7 +394,7 @@ class CommandAsWriter : public PairCommandsTest, public ::testing::WithParamInte
   }
   void write_and_stop_replicas() {
     write_at(1, "last");
-    last_write_ = replica(1).core().applied();
+    last_write_ = replica(1).last_write;
     for (const unsigned number : {1U, 2U}) replica(number).kill();
     world().run_for(seconds(5));
   }

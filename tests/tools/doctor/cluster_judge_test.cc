@@ -67,10 +67,10 @@ TEST(ClusterJudge, says_that_a_node_does_not_hear_the_leader_rather_than_that_it
             "does not hear the leader");
 }
 
-TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
+TEST(ClusterJudge, a_warning_about_the_program_is_in_the_status) {
   ClusterState state;
   state.found = voters_ending_at({5, 5, 5});
-  state.found.replicas.emplace_back().info.program.suspicions = {"a doubt"};
+  state.found.replicas.emplace_back().info.program.warnings = {"a doubt"};
   Diagnosis diagnosis;
   judge_cluster(state, diagnosis);
   const auto found = std::ranges::find(diagnosis.findings(), "a doubt", &DoctorFinding::text);
@@ -78,7 +78,7 @@ TEST(ClusterJudge, R104_a_suspicion_is_a_warning_and_is_in_the_status) {
   EXPECT_EQ(found->verdict, Severity::kWarning);
   StringSink printed;
   print_replicas_json(printed, state.found);
-  EXPECT_EQ(nlohmann::json::parse(printed.text())["replicas"][0]["suspicions"][0], "a doubt");
+  EXPECT_EQ(nlohmann::json::parse(printed.text())["replicas"][0]["warnings"][0], "a doubt");
 }
 
 TEST(ClusterJudge, warns_of_a_replica_that_nears_its_limit_of_memory) {

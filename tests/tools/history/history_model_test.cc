@@ -112,16 +112,17 @@ class RandomHistory {
   }
 
   void check_bounds() {
-    for (const std::uint64_t txid : {std::max<std::uint64_t>(oldest_, 1) - 1, end() + 1})
+    for (const std::uint64_t txid :
+         {std::max<std::uint64_t>(oldest_, 1) - 1, rm_.end_of_log().value + 1})
       EXPECT_THAT(rm_.replay(std::to_string(txid), "/none").problems,
                   ::testing::HasSubstr("is not kept"));
   }
 
   // Two copies of the log go on with different writers.
   void check_log_diff() {
+    const std::uint64_t first_different = rm_.end_of_log().value + 1;
     rm_.stop();
     const SimDiskState common = world_.disk().snapshot();
-    const std::uint64_t first_different = end() + 1;
     std::map<std::string, std::vector<std::byte>> files;
     ASSERT_TRUE(rm_.start("one"));
     write_batch();

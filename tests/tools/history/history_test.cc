@@ -147,11 +147,11 @@ TEST_F(PastTest, no_state_is_made_across_a_gap_in_the_log) {
   store("bert");
   const TxId kept = rm_.checkpoint();
   const TxId end = store("carl");
-  rm_.stop();
+  rm_.stop();  // it adds a record of checksums
   disk_.remove_file("/data/journal/" + disk_.list("/data/journal").at(2));  // the second segment
   EXPECT_THAT(replay(behind).problems,
               AllOf(HasSubstr("does not continue the log"),
-                    HasSubstr(fmt::format(" and {} to {}\n", kept.value, end.value))));
+                    HasSubstr(fmt::format(" and {} to {}\n", kept.value, end.next().value))));
   EXPECT_FALSE(disk_.exists("/out"));
   EXPECT_THAT(replay(before).out, HasSubstr("the state after txid 3,"));
   EXPECT_THAT(rm_.explain({"application_7_1"}).out,

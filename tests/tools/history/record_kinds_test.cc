@@ -118,6 +118,7 @@ TEST_F(EachKindOfRecord, has_its_place_in_the_report) {
   const nlohmann::json report = nlohmann::json::parse(json.whole());
   Names shown = kinds_in(report.at("events"));
   shown.insert({"data", "segment_start", "epoch_start"});  // these have tables of their own
+  shown.insert("checksums");                               // one each second is no event
   for (const nlohmann::json& operation : report.at("operations"))
     if (operation.at("name") == "expiry of workers") shown.insert("expiry");
   EXPECT_EQ(shown, all_kinds());

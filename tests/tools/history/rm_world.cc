@@ -90,6 +90,7 @@ std::vector<TxId> RmWorld::write_all(const std::vector<rm::Transaction>& transac
   std::vector<TxId> txids;
   for (const rm::Transaction& transaction : transactions) {
     Engine::Completion note = [&txids](const Result<Committed>& done) {
+      if (!done && done.error().code() == ErrorCode::kOutOfOrder) return txids.push_back(TxId());
       CHECK(done || done.error().ticket(), done.error().text());
       txids.push_back(done ? done->txid : done.error().ticket()->txid);
     };
@@ -108,8 +109,13 @@ void RmWorld::write_skipped(const rm::Transaction& transaction) {
 }
 
 TxId RmWorld::checkpoint() {
-  CHECK(world_.wait(writer_->leader->checkpoint()).has_value());
+  const TxId image = world_.wait(writer_->leader->checkpoint()).value();
   world_.run_for(std::chrono::seconds(1));  // for the purge
+  return image;
+}
+
+TxId RmWorld::end_of_log() {
+  world_.run_for(std::chrono::seconds(2));
   return writer_->state.position().txid;
 }
 

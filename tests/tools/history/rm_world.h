@@ -33,6 +33,8 @@ class RmWorld {
   // machine of the commands would take it.
   void write_skipped(const rm::Transaction& transaction);
   TxId checkpoint();
+  // Waits for the record of checksums that follows a write.
+  TxId end_of_log();
   // Stops the writer for good. Then it appends each kind of control record, and a client stores
   // application 2. Version 2 of the program renames the user of application 1 to "migrated".
   // Returns the txid of that upgrade.

@@ -94,6 +94,7 @@ tests:
       - {series: 'varve_journal_image_fetch_failing{journal="rm"}', values: 1x30}
       - {series: varve_journal_node_ready, values: 0x30}
       - {series: varve_journal_node_silent_members, values: 1x30}
+      - {series: varve_replica_skipped_transactions_total, values: 0x9 1x20}
       - {series: varve_journal_node_disk_free_bytes, values: 9000-100x30}
       - {series: varve_journal_node_disk_reserve_bytes, values: 100x30}
       - {series: 'varve_journal_node_certificate_end_timestamp_seconds{instance="a"}', values: 86400x30}
@@ -105,6 +106,7 @@ tests:
           - {labels: '{alertname="VarveNoWriter"}', value: 1}
           - {labels: '{alertname="VarveCommitsStandStill"}', value: 1}
           - {labels: '{alertname="VarveLeaderChangesOften"}', value: 1}
+          - {labels: '{alertname="VarveTransactionSkipped"}', value: 1}
           - {labels: '{alertname="VarveCopyDamaged"}', value: 1}
           - {labels: '{alertname="VarveImageNotFetched"}', value: 1}
           - {labels: '{alertname="VarveNodeNotReady"}', value: 1}

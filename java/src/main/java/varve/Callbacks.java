@@ -29,27 +29,25 @@ final class Callbacks extends Peer {
   private final RoleListener listener;
   private final Replica replica;
   private final Session session;
-  private final boolean stopsOnSuspicion;
   private final int oldest;
   private final int newest;
   private int version; // that the machine knows of
   private long changes; // counts the calls that may change the state
   private volatile Throwable failedReset;
+  private boolean hasUndone;
 
   Callbacks(
       StateMachine machine,
       RoleListener listener,
       Replica replica,
       Session session,
-      Path nativeDirectory,
-      boolean stopsOnSuspicion) {
+      Path nativeDirectory) {
     super(nativeDirectory);
     this.machine = machine;
     maps = machine instanceof MapState ? (MapState) machine : null;
     this.listener = listener;
     this.replica = replica;
     this.session = session;
-    this.stopsOnSuspicion = stopsOnSuspicion;
     oldest = machine.oldestVersion();
     newest = machine.newestVersion();
   }
@@ -112,7 +110,7 @@ final class Callbacks extends Peer {
       exchange.putLong(reply.code()).putLong(data.length).put(data);
       return null;
     } catch (Throwable thrown) {
-      stopped("apply() at txid " + txid, thrown);
+      failed("apply() at txid " + txid, transaction, thrown);
       throw thrown;
     }
   }
@@ -123,9 +121,14 @@ final class Callbacks extends Peer {
       enter(to);
       machine.upgrade(to);
     } catch (Throwable thrown) {
-      stopped("upgrade()", thrown);
+      failed("upgrade()", new byte[0], thrown);
       throw thrown;
     }
+  }
+
+  /** After an exception of apply() or upgrade(). Returns null if that has changed the state. */
+  synchronized byte[] hasUndone() {
+    return hasUndone ? new byte[0] : null;
   }
 
   /** Puts one number for each name in traits() into the exchange. */
@@ -167,7 +170,7 @@ final class Callbacks extends Peer {
   synchronized Object save(int inForce) {
     try {
       enter(inForce);
-      return new Saving(machine, stopsOnSuspicion, session::suspect);
+      return new Saving(machine);
     } catch (Throwable thrown) {
       Session.LOG.error("save() has thrown", thrown);
       throw thrown;
@@ -264,6 +267,16 @@ final class Callbacks extends Peer {
     }
     if (inForce != version) {
       useVersion(inForce);
+    }
+  }
+
+  private void failed(String method, byte[] input, Throwable thrown) {
+    hasUndone = maps != null && maps.takeHasUndone();
+    if (hasUndone) {
+      session.undone = thrown;
+      session.refusals.keep(Throwables.idOf(false, input), method, thrown);
+    } else {
+      stopped(method, thrown);
     }
   }
 

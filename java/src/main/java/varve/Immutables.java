@@ -25,6 +25,11 @@ final class Immutables {
     return value instanceof String || KNOWN.get(value.getClass());
   }
 
+  /** For each value that a field of this type can have. */
+  static boolean includeAll(Class<?> type) {
+    return isImmutable(type, 1);
+  }
+
   private static boolean isImmutable(Class<?> type, int depth) {
     if (type.isPrimitive() || type == String.class || Enum.class.isAssignableFrom(type)) {
       return true;

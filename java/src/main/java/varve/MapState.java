@@ -4,14 +4,13 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -28,22 +27,29 @@ import java.util.function.BooleanSupplier;
  * }
  * }</pre>
  *
- * <p>Only the maps are in an image. So a start refuses another field that is not final, or that is
- * a collection, an array or an atomic. Declare such a field {@code transient} if it is a setting,
- * or if {@link #rebuild} makes it anew.
+ * <p>Only the maps are in an image. So a start refuses another field, unless that field is final and
+ * its object cannot change. Declare such a field {@code transient} if it is a setting, or if {@link
+ * #rebuild} makes it anew.
+ *
+ * <p>A transaction is all or nothing. When {@code apply} throws, Varve undoes its changes of the
+ * maps. The submitter gets the reply of a {@link Rollback}, and {@code REFUSED} after another
+ * exception.
  *
  * <p>While a replica runs, only the methods below may use the maps. Other code reads a view, with
- * {@link StateMap#in}. An exception has the effect that {@link StateMachine} describes.
+ * {@link StateMap#in}. An exception of another method has the effect that {@link StateMachine}
+ * describes.
  */
 public abstract class MapState implements StateMachine {
   private static final int MAPS_MAX = 200; // the engine notes a checksum of each
 
+  final UndoLog undoLog = new UndoLog();
   private final Map<String, StateMap<?, ?>> maps = new TreeMap<>();
   private final ThreadLocal<Frozen> queried = new ThreadLocal<>();
   private volatile BooleanSupplier hasReplica; // null: it has never had one
   private volatile int version;
   private Thread caller; // of the method that runs; no other thread can find itself here
   private boolean isRebuilding;
+  private boolean hasUndone;
 
   /** Declare the maps as fields of your class. */
   protected MapState() {}
@@ -87,7 +93,7 @@ public abstract class MapState implements StateMachine {
   /** Changes the maps for that version, as {@link StateMachine#upgrade}. */
   protected void upgradeTo(int version) throws Exception {}
 
-  /** Makes transient fields anew from the maps, after a reset and after a load. */
+  /** Makes transient fields anew from the maps, after a reset, a load and an undo. */
   protected void rebuild() throws Exception {}
 
   /** The version of your rules that is in force. See {@link StateMachine#newestVersion}. */
@@ -98,7 +104,17 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final Reply apply(long txid, ByteBuffer transaction) {
-    return call(false, () -> apply(txid, Bytes.of(transaction)));
+    try {
+      return transact(
+          () ->
+              Objects.requireNonNull(
+                  apply(txid, Bytes.of(transaction)), "apply() has returned null"));
+    } catch (Rollback rollback) {
+      if (!takeHasUndone()) {
+        throw rollback;
+      }
+      return rollback.reply;
+    }
   }
 
   @Override
@@ -117,8 +133,7 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void upgrade(int to) {
-    call(
-        false,
+    transact(
         () -> {
           upgradeTo(to);
           return null;
@@ -263,6 +278,32 @@ public abstract class MapState implements StateMachine {
     return isRebuilding;
   }
 
+  /** Whether the exception of the last apply() or upgrade() has left the state as it was. */
+  boolean takeHasUndone() {
+    boolean result = hasUndone;
+    hasUndone = false;
+    return result;
+  }
+
+  private <T> T transact(Callable<T> method) {
+    hasUndone = false;
+    undoLog.begin();
+    try {
+      return call(false, method);
+    } catch (OutOfMemoryError lack) {
+      throw lack; // it is no fault of the transaction
+    } catch (Throwable thrown) {
+      maps.values().forEach(StateMap::dropLoans);
+      if (undoLog.undo()) {
+        finishLoad();
+        hasUndone = true;
+      }
+      throw thrown;
+    } finally {
+      undoLog.end();
+    }
+  }
+
   private <T> T call(boolean rebuilds, Callable<T> method) {
     caller = Thread.currentThread();
     isRebuilding = rebuilds;
@@ -283,19 +324,20 @@ public abstract class MapState implements StateMachine {
     if (Modifier.isStatic(modifiers) || Modifier.isTransient(modifiers) || field.isSynthetic()) {
       return false;
     }
-    Class<?> type = field.getType();
-    if (Map.class.isAssignableFrom(type)) {
-      try {
-        field.setAccessible(true);
-        return !(field.get(this) instanceof StateMap);
-      } catch (IllegalAccessException | RuntimeException moduleIsClosed) {
-        return !type.isAssignableFrom(StateMap.class);
+    try {
+      field.setAccessible(true);
+      Object value = field.get(this);
+      if (value instanceof StateMap) {
+        return false;
       }
+      return !Modifier.isFinal(modifiers)
+          || !(value == null || value instanceof Codec || Immutables.include(value));
+    } catch (IllegalAccessException | RuntimeException moduleIsClosed) {
+      Class<?> type = field.getType();
+      boolean mayBeMap = Map.class.isAssignableFrom(type) && type.isAssignableFrom(StateMap.class);
+      return !mayBeMap
+          && !(Modifier.isFinal(modifiers) && (type == Codec.class || Immutables.includeAll(type)));
     }
-    return !Modifier.isFinal(modifiers)
-        || Collection.class.isAssignableFrom(type)
-        || type.isArray()
-        || type.getPackage() == AtomicLong.class.getPackage();
   }
 
   private final class Frozen implements View {

@@ -72,11 +72,6 @@ final class Native {
 
   static native byte[] leader(long handle) throws VarveException;
 
-  /** The option may come from a host's file, which only the native library reads. */
-  static native boolean stopsOnSuspicion(byte[] options) throws VarveException;
-
-  static native void suspect(long handle, byte[] text) throws VarveException;
-
   /** Tells whether the native library has called the code that runs on this thread. */
   static native int inside();
 

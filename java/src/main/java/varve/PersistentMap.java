@@ -161,7 +161,7 @@ public final class PersistentMap<K, V> extends OrderedMap<K, V> {
   private <T> T lookedUp(T read) {
     Saving saving = live == this ? Saving.ofThisThread() : null;
     if (saving != null && saving.isOlderThan(touchedAt)) {
-      saving.suspect("its records read a PersistentMap that apply() has used since save()");
+      saving.fail("its records read a PersistentMap that apply() has used since save()");
     }
     return read;
   }

@@ -135,7 +135,7 @@ public final class Replica implements Endpoint {
 
   /** The role and the progress of this replica. */
   public Status status() throws VarveException {
-    return new Status(new FieldReader(session.ask(Native::status)), session.thrown);
+    return new Status(new FieldReader(session.ask(Native::status)), session.causeOfStop());
   }
 
   /**
@@ -247,9 +247,7 @@ public final class Replica implements Endpoint {
               ((MapState) machine).belongTo(session.watch::isOpen);
             }
             byte[] all = options.withDefault("build", Build.of(machine)).toBytes();
-            boolean stops = Native.stopsOnSuspicion(all);
-            Callbacks calls =
-                new Callbacks(machine, listener, replica, session, nativeDirectory, stops);
+            Callbacks calls = new Callbacks(machine, listener, replica, session, nativeDirectory);
             Native.startReplica(handle, all, calls, calls.traits(), calls.exchange);
             calls.checkReset();
             session.isReplica = true;

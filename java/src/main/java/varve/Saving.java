@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import varve.internal.FieldWriter;
@@ -45,37 +43,26 @@ final class Saving {
   private final Executor helper =
       new ThreadPoolExecutor(0, 1, 100, MILLISECONDS, new LinkedBlockingQueue<>(), Saving::daemon);
   private final CompletableFuture<Iterator<byte[]>> records = new CompletableFuture<>();
-  private final boolean stopsOnSuspicion;
-  private final Consumer<String> report;
   private volatile long number = Long.MAX_VALUE; // until save() has returned
   private volatile Throwable failure;
-  private volatile boolean hasWarned;
   private boolean hasEnded;
 
   // These belong to the loop.
   private long secondBegan = System.nanoTime();
   private int slicesWaited;
-  private boolean hasGivenUp;
-
-  Saving(StateMachine machine, boolean stopsOnSuspicion) {
-    this(machine, stopsOnSuspicion, Session.LOG::warn);
-  }
 
   /** Runs on the loop. It waits for the iterator, because an Iterable may read the state then. */
-  Saving(StateMachine machine, boolean stopsOnSuspicion, Consumer<String> report) {
-    this.stopsOnSuspicion = stopsOnSuspicion;
-    this.report = report;
+  Saving(StateMachine machine) {
     Iterable<byte[]> saved =
         Objects.requireNonNull(within(machine::save), "save() has returned null");
     number = NEWEST.incrementAndGet();
     if (machine instanceof MapState || storesItsElements(saved)) { // no code of the program runs
       records.complete(iteratorOf(saved));
     } else if (!endsInTime(() -> records.complete(iteratorOf(saved)))) {
-      if (stopsOnSuspicion) {
-        records.join();
-      } else {
-        suspect("iterator() of the result of save() is slow, and may read the state too late");
-      }
+      fail(
+          "iterator() of the result of save() is slow, and may read the state too late. Do that"
+              + " work in save() itself, or in next() of an Iterable that is no Collection");
+      records.complete(null);
     }
   }
 
@@ -118,15 +105,9 @@ final class Saving {
     return newestThen >= number;
   }
 
-  /** Reports something that a correct program can cause too. */
-  void suspect(String reason) {
-    String text = "the image may be newer than its txid: " + reason;
-    if (stopsOnSuspicion) {
-      failure = new IllegalStateException(text);
-    } else if (!hasWarned) {
-      hasWarned = true;
-      report.accept("unless the result of save() never changes, " + text);
-    }
+  /** Fails the image. */
+  void fail(String reason) {
+    failure = new IllegalStateException("the image may be newer than its txid: " + reason);
   }
 
   /** The program's encoders need not be thread-safe. */
@@ -141,9 +122,8 @@ final class Saving {
 
   /** Runs an encoder for apply(). An exception fails the image, and not the transaction. */
   void help(Supplier<?> encode) {
-    if (failure == null && !hasGivenUp && !endsInTime(() -> alone(encode))) {
-      hasGivenUp = true;
-      suspect("an encoder of records() is slow, so apply() gets values that are not encoded yet");
+    if (failure == null && !endsInTime(() -> alone(encode))) {
+      fail("an encoder of records() is slow, so apply() gets values that are not encoded yet");
     }
   }
 
@@ -211,7 +191,7 @@ final class Saving {
   /** A collection may be the state itself, and so may its arrays. */
   static Iterator<byte[]> iteratorOf(Iterable<byte[]> saved) {
     if (!storesItsElements(saved)) {
-      return saved instanceof Collection ? withCopiedStart(saved.iterator()) : saved.iterator();
+      return saved instanceof Collection ? copyOf(saved.iterator()) : saved.iterator();
     }
     List<byte[]> all = new ArrayList<>((Collection<byte[]>) saved);
     int[] checksums = all.stream().mapToInt(Bytes::crcOf).toArray();
@@ -227,24 +207,19 @@ final class Saving {
   }
 
   /** The records may share one array, and all of them together may exceed the heap. */
-  private static Iterator<byte[]> withCopiedStart(Iterator<byte[]> all) {
-    List<byte[]> start = new ArrayList<>();
+  private static Iterator<byte[]> copyOf(Iterator<byte[]> all) {
+    List<byte[]> copy = new ArrayList<>();
     for (long bytes = 0; bytes < COPIED_BYTES_MAX && all.hasNext(); ) {
       byte[] record = all.next().clone();
-      start.add(record);
+      copy.add(record);
       bytes += record.length + 32; // with the header of the array, and the reference
     }
-    Saving saving = ofThisThread();
-    if (!all.hasNext()) {
-      return start.iterator();
-    } else if (saving != null && saving.stopsOnSuspicion) {
-      all.forEachRemaining(record -> start.add(record.clone()));
-      return start.iterator();
-    } else if (saving != null) {
-      saving.suspect("its collection is too large for a copy");
+    if (all.hasNext()) {
+      throw new IllegalStateException(
+          "the collection of save() makes its elements on demand, and is too large for a copy. If it"
+              + " never changes, return collection::iterator");
     }
-    List<Iterable<byte[]>> parts = Arrays.asList(start::iterator, () -> all);
-    return StateMachines.join(parts).iterator();
+    return copy.iterator();
   }
 
   private static byte[] unchanged(byte[] record, int checksum) {

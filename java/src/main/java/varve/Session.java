@@ -77,6 +77,7 @@ final class Session {
 
   /** The exception that has left the state unusable, if there is one. */
   volatile Throwable thrown;
+  volatile Throwable undone; // it stops the replica only if no record skips its transaction
 
   /** A thread of the program that runs a method of the state machine now. */
   volatile Thread inStateMachine;
@@ -157,13 +158,9 @@ final class Session {
         });
   }
 
-  /** Reports in the log, the status and the doctor. */
-  void suspect(String text) {
-    try {
-      run(address -> Native.suspect(address, text.getBytes(UTF_8)));
-    } catch (VarveException closed) {
-      LOG.warn(text);
-    }
+  /** The cause, if the state machine has stopped the replica. */
+  Throwable causeOfStop() {
+    return thrown != null ? thrown : undone;
   }
 
   VarveException withCause(VarveException error) {
@@ -288,12 +285,12 @@ final class Session {
       return null;
     }
     try {
-      Status status = new Status(new FieldReader(Native.status(handle.address)), thrown);
+      Status status = new Status(new FieldReader(Native.status(handle.address)), causeOfStop());
       if (status.role() != Status.Role.FAILED) {
         return null;
       }
       String why = "the replica has failed: " + status.failure();
-      return new VarveException(ErrorCode.CLOSED, why, thrown);
+      return new VarveException(ErrorCode.CLOSED, why, causeOfStop());
     } catch (VarveException noStatus) {
       return null;
     }

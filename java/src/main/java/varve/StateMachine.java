@@ -35,7 +35,7 @@ public interface StateMachine {
    * change. A small state may return a collection. A large one uses {@link PersistentMap#records},
    * which takes constant time, and {@link StateMachines#join} for several maps.
    *
-   * <p>An exception fails this checkpoint alone.
+   * <p>An exception fails this checkpoint alone, and so does a slower {@code iterator()}.
    */
   Iterable<byte[]> save();
 

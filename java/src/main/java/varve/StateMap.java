@@ -100,7 +100,15 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
   @Override
   public void clear() {
     checkMayChange();
+    Tree<byte[], byte[]> before = tree.freeze();
+    long checksumBefore = checksum;
+    state.undoLog.beginChange();
     forget();
+    state.undoLog.endChange(
+        () -> {
+          tree.restore(before);
+          checksum = checksumBefore;
+        });
   }
 
   @Override
@@ -133,6 +141,11 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
     loans.clear();
   }
 
+  /** Before an undo. */
+  void dropLoans() {
+    loans.clear();
+  }
+
   void forget() {
     loans.clear();
     tree.clear();
@@ -157,7 +170,7 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
 
   void load(MapRecord record) {
     check(record);
-    if (store(record.key, record.value) != null) {
+    if (set(record.key, record.value) != null) {
       throw new IllegalArgumentException(
           "the image has the key \"" + decode(keys, record.key) + "\" of \"" + name + "\" twice");
     }
@@ -212,6 +225,13 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
   }
 
   private byte[] store(byte[] key, byte[] value) {
+    state.undoLog.beginChange();
+    byte[] before = set(key, value);
+    state.undoLog.endChange(() -> set(key, before));
+    return before;
+  }
+
+  private byte[] set(byte[] key, byte[] value) {
     byte[] before = tree.set(key, value);
     long ofKey = (long) Bytes.crcOf(key) << 32;
     checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);

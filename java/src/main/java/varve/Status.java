@@ -1,9 +1,6 @@
 package varve;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import varve.internal.FieldReader;
 
@@ -33,7 +30,7 @@ public final class Status {
   private final int port;
   private final int httpPort;
   private final Throwable cause;
-  private final List<String> suspicions = new ArrayList<>();
+  private final long skipped;
 
   Status(FieldReader in, Throwable thrown) {
     role = Role.values()[in.integer()];
@@ -47,9 +44,7 @@ public final class Status {
     checkpointError = in.text();
     port = in.integer();
     httpPort = in.integer();
-    for (int count = in.integer(); count > 0; count--) {
-      suspicions.add(in.text());
-    }
+    skipped = in.number();
     cause = role == Role.FAILED ? thrown : null;
   }
 
@@ -113,9 +108,9 @@ public final class Status {
     return httpPort;
   }
 
-  /** Signs of a mistake in the program: the first one of each kind. */
-  public List<String> suspicions() {
-    return Collections.unmodifiableList(suspicions);
+  /** How many transactions this process has skipped as the leader, because {@code apply} threw. */
+  public long skipped() {
+    return skipped;
   }
 
   @Override

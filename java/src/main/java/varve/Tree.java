@@ -115,6 +115,12 @@ final class Tree<K, V> {
     size = 0;
   }
 
+  /** Returns to the entries of a frozen copy. */
+  void restore(Tree<K, V> frozen) {
+    root = frozen.root;
+    size = frozen.size;
+  }
+
   /** The result may have one slot too many or too few. */
   private Node set(Node node, K key, V value) {
     if (!node.isLeaf) {

@@ -13,8 +13,7 @@ import org.junit.Test;
 /** A second build that declares no version changes no acknowledged state. */
 public class ChangedProgramTest extends World {
   private Replica startBuild(String build, StateMachine machine) throws VarveException {
-    boolean isPlain = !(machine instanceof MapState); // the checksums of maps are proof
-    return own(file().option("build", build).option("stop_on_suspicion", isPlain).start(machine));
+    return own(file().option("build", build).start(machine));
   }
 
   private String refusalOf(String build, StateMachine machine) {
@@ -82,11 +81,13 @@ public class ChangedProgramTest extends World {
   }
 
   @Test
-  public void byDefaultABuildReplaysAnOperationThatItWouldRefuse() throws Exception {
+  public void onlyAnOptionLetsABuildReplayAnOperationThatItWouldRefuse() throws Exception {
     Replica replica = startBuild("2", new Notes());
     write(replica, "pause");
     replica.close();
-    assertEquals("pause", read(own(file().option("build", "1").start(withoutPause()))));
+    expect("outdated", refusalOf("1", withoutPause()));
+    Replica.Builder accepting = file().option("build", "1").option("accept_changed_replay", true);
+    assertEquals("pause", read(own(accepting.start(withoutPause()))));
   }
 
   @Test
@@ -97,7 +98,6 @@ public class ChangedProgramTest extends World {
     write(leader, "add");
     Notes old = withoutPause();
     Replica.Builder standby = Replica.builder(journal).name("old").imageDirectory(path("old"));
-    standby.option("stop_on_suspicion", true);
     Replica outdated = own(standby.option("build", "1").start(old));
     write(leader, "pause");
     Exception failure = assertThrows(UncheckedIOException.class, outdated::awaitCloseOrFailure);

@@ -24,7 +24,6 @@ import varve.internal.FieldReader;
 /** The image of a plain StateMachine has the state of its txid, or it fails and says why. */
 public class ImageTest extends World {
   private final PersistentMap<String, int[]> apps = new PersistentMap<>();
-  private boolean stopsOnSuspicion = true;
 
   private static byte[] record(String id, int[] attempts) {
     return bytes(id + attempts[0]);
@@ -45,8 +44,7 @@ public class ImageTest extends World {
               public Iterable<byte[]> save() {
                 return save.get();
               }
-            },
-            stopsOnSuspicion);
+            });
     change.run();
     StringBuilder image = new StringBuilder();
     for (byte[] batch; (batch = saving.nextBatch()).length > 0; ) {
@@ -125,15 +123,6 @@ public class ImageTest extends World {
     fails("newer than its txid", joining, () -> owners.put("b", "new"));
   }
 
-  @Test
-  public void byDefaultOnlyAWalkOfAChangedMapFailsTheImage() {
-    stopsOnSuspicion = false;
-    Supplier<Iterable<byte[]>> late =
-        () -> Stream.of(apps).flatMap(map -> stream(map.records(ImageTest::record)))::iterator;
-    assertEquals("a1b1", imageOf(late, () -> apps.get("b")));
-    fails("newer than its txid", late, () -> apps.remove("b"));
-  }
-
   private synchronized byte[] recordUnderLock(String id, int[] attempts) {
     return record(id, attempts);
   }
@@ -143,16 +132,15 @@ public class ImageTest extends World {
   }
 
   @Test
-  public void anEncoderThatWaitsForApplyIsASuspicion() {
+  public void anEncoderThatWaitsForApplyFailsTheImage() {
     fails("is slow", () -> apps.records(this::recordUnderLock), this::readUnderLock);
-    stopsOnSuspicion = false;
-    assertEquals("a1b1", imageOf(() -> apps.records(this::recordUnderLock), this::readUnderLock));
   }
 
   @Test
-  public void aCollectionThatIsTooLargeForACopyIsComplete() {
-    stopsOnSuspicion = false;
-    assertEquals(600_000, imageOf(() -> nCopies(600_000, bytes("x")), () -> {}).length());
+  public void aCollectionThatIsTooLargeForACopyNamesTheEdit() {
+    List<byte[]> large = nCopies(600_000, bytes("x"));
+    fails("collection::iterator", () -> large, () -> {});
+    assertEquals(600_000, imageOf(() -> large::iterator, () -> {}).length());
   }
 
   @Test
@@ -173,19 +161,9 @@ public class ImageTest extends World {
   }
 
   @Test
-  public void aSuspicionIsInTheStatus() throws Exception {
-    Notes notes = new Notes().on("record", () -> Saving.ofThisThread().suspect("a doubt"));
+  public void aChangingResultFailsTheCheckpoint() throws Exception {
+    Notes notes = new Notes().on("record", () -> Saving.ofThisThread().fail("a doubt"));
     Replica replica = own(file().start(notes));
-    write(replica, "a");
-    assertEquals(0, replica.status().suspicions().size());
-    replica.checkpoint();
-    assertEquals(1, replica.status().suspicions().size());
-  }
-
-  @Test
-  public void theOptionLetsASuspicionFailTheCheckpoint() throws Exception {
-    Notes notes = new Notes().on("record", () -> Saving.ofThisThread().suspect("a doubt"));
-    Replica replica = own(file().option("stop_on_suspicion", true).start(notes));
     write(replica, "a");
     expect("a doubt", assertThrows(VarveException.class, replica::checkpoint).getMessage());
   }

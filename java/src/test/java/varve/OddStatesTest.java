@@ -123,6 +123,13 @@ public final class OddStatesTest {
     }
   }
 
+  /** Varve cannot know whether the image has the state of its txid. */
+  private void expectAFailedCheckpoint(StateMachine machine) {
+    Exception failure =
+        assertThrows(Exception.class, () -> writeDuringACheckpoint(machine));
+    assertTrue(failure.toString(), failure.toString().contains("may be newer than its txid"));
+  }
+
   /** save(): "Commits wait for this call, but not for the iteration." */
   @Test
   public void anIteratorIsSlowToBegin() throws Exception {
@@ -133,7 +140,7 @@ public final class OddStatesTest {
         return () -> afterPause(records).iterator();
       }
     }
-    writeDuringACheckpoint(new Program());
+    expectAFailedCheckpoint(new Program());
     assertEquals("abc", afterRestart(new Words()));
   }
 
@@ -146,7 +153,7 @@ public final class OddStatesTest {
         return words.records((word, bytes) -> afterPause(bytes));
       }
     }
-    writeDuringACheckpoint(new Program());
+    expectAFailedCheckpoint(new Program());
     assertEquals("abc", afterRestart(new Words()));
   }
 
@@ -170,7 +177,7 @@ public final class OddStatesTest {
         };
       }
     }
-    writeDuringACheckpoint(new Program());
+    expectAFailedCheckpoint(new Program());
     assertEquals("abc", afterRestart(new Words()));
   }
 
@@ -222,7 +229,7 @@ public final class OddStatesTest {
         return () -> all.stream().map(word -> lookUp(afterPause(word))).iterator();
       }
     }
-    writeDuringACheckpoint(new Program());
+    expectAFailedCheckpoint(new Program());
     assertEquals("abc", afterRestart(new Words()));
   }
 

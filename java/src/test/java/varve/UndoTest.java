@@ -1,0 +1,141 @@
+package varve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertThrows;
+import static org.junit.Assert.assertTrue;
+
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import org.junit.Test;
+
+/** A transaction of a MapState is all or nothing. */
+public class UndoTest extends World {
+  static class Bank extends MapState {
+    final Map<String, byte[]> accounts = map("accounts", Codec.STRING, Codec.BYTES);
+    final Map<Long, String> history = map("history", Codec.LONG, Codec.STRING);
+    transient int count;
+
+    @Override
+    protected Reply apply(long txid, byte[] transaction) {
+      String verb = new String(transaction, UTF_8);
+      accounts.computeIfAbsent("a", absent -> new byte[1])[0]++;
+      history.put((long) count++, verb);
+      switch (verb) {
+        case "rollback":
+          history.clear();
+          throw new Rollback(Reply.of(7, "no room"));
+        case "bug":
+          throw new IllegalStateException("a bug");
+        case "recursion":
+          return Reply.of(depth());
+        case "null":
+          return null;
+        default:
+          return Reply.of(count);
+      }
+    }
+
+    private int depth() {
+      return depth() + 1;
+    }
+
+    @Override
+    protected Reply query(byte[] question) {
+      return Reply.of(0, accounts.get("a")[0] + " " + history);
+    }
+
+    @Override
+    protected void rebuild() {
+      count = history.size();
+    }
+  }
+
+  @Test
+  public void aRollbackUndoesTheMapsAndGivesItsReply() throws Exception {
+    Replica replica = start(new Bank());
+    write(replica, "x");
+    assertEquals(Reply.of(7, "no room"), replica.submit(bytes("rollback")).get().reply());
+    write(replica, "y");
+    assertEquals("2 {0=x, 1=y}", read(replica));
+    assertEquals(0, replica.status().skipped());
+  }
+
+  @Test
+  public void aBugCostsOneRequest() throws Exception {
+    Replica replica = start(new Bank());
+    write(replica, "x");
+    for (String verb : new String[] {"bug", "recursion", "null"}) {
+      Throwable refusal =
+          assertThrows(ExecutionException.class, replica.submit(bytes(verb))::get).getCause();
+      assertEquals(ErrorCode.REFUSED, ((VarveException) refusal).errorCode());
+    }
+    write(replica, "y");
+    assertEquals("2 {0=x, 1=y}", read(replica));
+    assertEquals(3, replica.status().skipped());
+    replica.close();
+    assertEquals("2 {0=x, 1=y}", read(start(new Bank())));
+  }
+
+  @Test
+  public void randomTransactionsAgreeWithATreeMap() {
+    class Numbers extends MapState {
+      final Map<Long, Long> all = map("all", Codec.LONG, Codec.LONG);
+
+      @Override
+      protected Reply apply(long seed, byte[] transaction) {
+        if (!play(seed, all)) {
+          throw new Rollback(Reply.of(1));
+        }
+        return Reply.OK;
+      }
+    }
+    Numbers undone = new Numbers();
+    Numbers spared = new Numbers();
+    Map<Long, Long> model = new TreeMap<>();
+    for (long seed = 0; seed < 2000; seed++) {
+      if (undone.apply(seed, ByteBuffer.allocate(0)).code() == 0) {
+        spared.apply(seed, ByteBuffer.allocate(0));
+        assertTrue(play(seed, model));
+      }
+      assertEquals("seed " + seed, model, undone.all);
+      assertEquals("seed " + seed, spared.checksum(), undone.checksum());
+    }
+  }
+
+  /** Returns whether the transaction shall have an effect. */
+  private static boolean play(long seed, Map<Long, Long> map) {
+    Random random = new Random(seed * 7919);
+    for (int steps = random.nextInt(100); steps > 0; steps--) {
+      long key = random.nextInt(3000);
+      int action = random.nextInt(1000);
+      if (action == 0) {
+        map.clear();
+      } else if (action < 10) {
+        map.keySet().removeIf(one -> one % 97 == key % 97);
+      } else if (action < 300) {
+        map.remove(key);
+      } else {
+        map.merge(key, seed, Long::sum);
+      }
+    }
+    return random.nextBoolean();
+  }
+
+  static final class Ids {
+    long last;
+  }
+
+  @Test
+  public void aFinalFieldWhoseObjectCanChangeFailsTheStart() {
+    class Jobs extends Bank {
+      final String name = "jobs";
+      final Codec<Long> codec = Codec.LONG;
+      final Ids ids = new Ids();
+    }
+    expect("field ids", assertThrows(VarveException.class, () -> start(new Jobs())).getMessage());
+  }
+}

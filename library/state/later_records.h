@@ -1,0 +1,45 @@
+// What the frames beyond a state say about the transactions that the state has yet to apply, or has
+// failed at (protocol R49, R153, R156).
+//
+// Threads:   the event loop's.
+// Invariant: noting a frame again changes nothing.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "editlog/format/control.h"
+#include "editlog/segment/frame_reader.h"
+
+namespace varve {
+
+struct KnownSkip {
+  Skip skip;
+  TxId record;
+};
+// By the txid that no replica applies.
+using SkippedTransactions = std::map<TxId, KnownSkip>;
+
+class LaterRecords {
+ public:
+  // Returns the skip of this frame, unless its transaction was known to be skipped.
+  std::optional<KnownSkip> note(const FrameView& frame);
+  // The state has passed this record.
+  void pass(const KnownSkip& passed);
+
+  const SkippedTransactions& skips() const { return skips_; }
+  // The last record that voids all checksums before it; 0: none.
+  TxId overridden_at() const { return overridden_at_; }
+  // Whether a leader has applied this transaction of that epoch, and has gone on. Its skip would be
+  // known by now.
+  bool was_applied(TxId txid, Epoch epoch) const { return txid <= applied_ || epoch < served_; }
+
+ private:
+  SkippedTransactions skips_;
+  TxId overridden_at_;
+  TxId last_checksums_;
+  TxId applied_;  // by a leader
+  Epoch served_;  // the last one whose leader had the whole state
+};
+
+}  // namespace varve
