@@ -38,6 +38,7 @@ enum class CopyPresence : std::uint8_t {
   kPresent,
   kAbsent,  // the node runs, and has started without a copy
   kLost,
+  kFailed,  // the node runs, and its copy takes no more writes
 };
 
 struct CopyCensus {
@@ -78,6 +79,7 @@ Task<CopyPresence> ask_for_copy(Seams seams, JournalIdentity journal, std::strin
   const ErrorCode code = refusal->code;
   if (code == ErrorCode::kNotFound) co_return CopyPresence::kAbsent;
   if (code == ErrorCode::kDamaged) co_return CopyPresence::kLost;
+  if (code == ErrorCode::kIo) co_return CopyPresence::kFailed;
   const bool is_present = code == ErrorCode::kInvalidArgument || code == ErrorCode::kNoSpace;
   co_return is_present ? CopyPresence::kPresent : CopyPresence::kUnknown;
 }
@@ -132,10 +134,12 @@ class StartCensus {
  private:
   Task<CopyPresence> ask(std::string address) {
     const CopyPresence presence = co_await ask_for_copy(seams_, journal_, address);
-    if (presence != CopyPresence::kPresent) co_return presence;
+    // The leader's last record may have met the loss, and has then stopped the copy.
+    if (presence != CopyPresence::kPresent && presence != CopyPresence::kFailed) co_return presence;
     const Result<void> starts =
         co_await ask_about_start(seams_, address, journal_, kStartCheckTimeout);
     if (!starts && starts.error().code() == ErrorCode::kDamaged) co_return CopyPresence::kLost;
+    if (presence == CopyPresence::kFailed) co_return presence;
     if (!starts && starts.error().code() != ErrorCode::kNotFound) co_return CopyPresence::kUnknown;
     kj::Own<NodeConnection> connection;
     const Result<wire::CopyState> state =
