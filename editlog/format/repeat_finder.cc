@@ -17,6 +17,7 @@ void RepeatFinder::begin_frame(const FrameHeader& frame) {
 }
 
 bool RepeatFinder::had_effect(const SubmissionId& id) {
+  if (is_key(id)) return true;  // a key can be used again when its time is over
   if (newer_.size() == kClientsOfOneMapMax) {
     has_seen_all_ = has_seen_all_ && older_.empty();
     older_ = std::exchange(newer_, {});

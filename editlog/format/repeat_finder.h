@@ -9,9 +9,17 @@
 #include <map>
 
 #include "editlog/format/frame.h"
+#include "editlog/format/txid_limit.h"
 #include "varve/submission.h"
 
 namespace varve {
+
+// An idempotency key is number 1 of a client with this birth (protocol R158). Before feature
+// version 6 it is such a client.
+inline constexpr TxId kBirthOfKey{kTxidMax - 1};
+inline bool is_key(const SubmissionId& id) {
+  return id.client.born == kBirthOfKey && id.number == 1;
+}
 
 class RepeatFinder {
  public:

@@ -58,7 +58,7 @@ class Namespace : public varve::RecordState<Edit, ListDirectory, Listing> {
     if (inodes.contains(*key)) return {kExists, "it exists"};
     inodes.put({}, [&](Inode::Builder inode) {
       inode.setParent(key->first);
-      inode.setName(key->second);
+      inode.setName(varve::reader_of(key->second));
       inode.setId(txid.value);
       inode.setIsDirectory(directory);
       inode.setSize(size);
@@ -73,7 +73,7 @@ class Namespace : public varve::RecordState<Edit, ListDirectory, Listing> {
     if (inodes.contains(*to)) return {kExists, "it exists"};
     inodes.change(*from, [&](Inode::Builder inode) {
       inode.setParent(to->first);
-      inode.setName(to->second);
+      inode.setName(varve::reader_of(to->second));
     });
     return {};
   }

@@ -25,7 +25,7 @@ T must(varve::Result<T> result, std::source_location at = std::source_location::
   return std::move(*result);
 }
 
-std::unique_ptr<varve::Engine> start(varve::StateMachine& state, const char* journal) {
+std::unique_ptr<varve::Engine> start(auto& state, const char* journal) {
   varve::Options options;
   options.journal = journal;
   return must(varve::Engine::open(options, state));

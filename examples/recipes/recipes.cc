@@ -193,7 +193,7 @@ varve::MessageBytes edit_of(Action action, const char* owner, const std::string&
   return varve::make_message<Edit>([&](Edit::Builder edit) {
     edit.setAction(action);
     edit.initFile().setOwner(owner);
-    edit.getFile().setName(name);
+    edit.getFile().setName(varve::reader_of(name));
     edit.getFile().setSize(size);
   });
 }

@@ -21,14 +21,14 @@ bool read(std::istringstream line, scheduler::Operation::Builder operation) {
   line >> verb;
   if (verb == "finish" || verb == "cancel") line >> job;
   std::getline(line >> std::ws, text);
-  if (verb == "add") return operation.initAddWorker().setName(text), true;
-  if (verb == "remove") return operation.setRemoveWorker(text), true;
-  if (verb == "submit") return operation.initSubmitJob().setCommand(text), true;
+  if (verb == "add") return operation.initAddWorker().setName(varve::reader_of(text)), true;
+  if (verb == "remove") return operation.setRemoveWorker(varve::reader_of(text)), true;
+  if (verb == "submit") return operation.initSubmitJob().setCommand(varve::reader_of(text)), true;
   if (verb == "cancel") return operation.setCancelJob(job), true;
-  if (verb == "start") return operation.setStartJob(text), true;
+  if (verb == "start") return operation.setStartJob(varve::reader_of(text)), true;
   if (verb != "finish") return false;
   operation.initFinishJob().setJob(job);
-  operation.getFinishJob().setOutput(text);
+  operation.getFinishJob().setOutput(varve::reader_of(text));
   return true;
 }
 

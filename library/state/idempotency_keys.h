@@ -11,7 +11,7 @@
 #include <deque>
 #include <optional>
 
-#include "editlog/format/txid_limit.h"
+#include "editlog/format/repeat_finder.h"
 #include "library/state/answer_record.h"
 #include "varve/image.h"
 #include "varve/map_section.h"
@@ -23,12 +23,6 @@ inline constexpr std::chrono::minutes kKeyLifetime{10};
 inline constexpr std::uint64_t kKeyTableBytesMax = 128U << 20;
 // The answer to a new key while the table is full.
 inline constexpr ErrorCode kNoRoomForKey = ErrorCode::kExists;
-
-// A key is number 1 of a client with this birth. Before feature version 6 it is such a client.
-inline constexpr TxId kBirthOfKey{kTxidMax - 1};
-inline bool is_key(const SubmissionId& id) {
-  return id.client.born == kBirthOfKey && id.number == 1;
-}
 
 class IdempotencyKeys {
  public:

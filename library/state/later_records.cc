@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "journal/recovery_writer.h"
 
 namespace varve {
 
@@ -13,16 +14,23 @@ std::optional<KnownSkip> LaterRecords::note(const FrameView& frame) {
   if (changes_state(kind) || kind == FrameKind::kCheckpointMark || kind == FrameKind::kChecksums)
     served_ = std::max(served_, Epoch{frame.header->epoch});
   if (kind == FrameKind::kCheckpointMark) applied_ = std::max(applied_, txid);  // R155
-  if (kind != FrameKind::kSkip && kind != FrameKind::kChecksums) return std::nullopt;
+  if (kind != FrameKind::kSkip && kind != FrameKind::kChecksums && kind != FrameKind::kEpochStart)
+    return std::nullopt;
   TransactionCursor record = frame.transactions();
   CHECK(record.next(), txid.value);
 
+  if (kind == FrameKind::kEpochStart) {
+    const EpochStart start = decode_epoch_start(record.bytes()).value_or(EpochStart());
+    if (start.name.starts_with(kRecoveryWriterPrefix)) cut_at_ = std::max(cut_at_, txid);
+    return std::nullopt;
+  }
   if (kind == FrameKind::kChecksums) {
     if (txid <= last_checksums_) return std::nullopt;
     const Checksums logged = decode_checksums(record.bytes()).value_or(Checksums());
     // A leader frames such a record only after it has applied the one before.
     applied_ = std::max(applied_, logged.is_current ? txid : last_checksums_);
     last_checksums_ = txid;
+    last_build_ = logged.build;
     if (logged.overrides) overridden_at_ = txid;
     return std::nullopt;
   }

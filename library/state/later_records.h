@@ -33,13 +33,20 @@ class LaterRecords {
   // Whether a leader has applied this transaction of that epoch, and has gone on. Its skip would be
   // known by now.
   bool was_applied(TxId txid, Epoch epoch) const { return txid <= applied_ || epoch < served_; }
+  // Whether a restore has cut the log after this transaction, and so may have cut its skip off. A
+  // build other than the last leader's may throw where that leader did not.
+  bool may_have_lost_skip(TxId txid, std::uint64_t build) const {
+    return txid < cut_at_ && last_build_.value_or(build) == build;
+  }
 
  private:
   SkippedTransactions skips_;
   TxId overridden_at_;
   TxId last_checksums_;
-  TxId applied_;  // by a leader
-  Epoch served_;  // the last one whose leader had the whole state
+  std::optional<std::uint64_t> last_build_;  // of that record
+  TxId cut_at_;                              // the first record of the last restore
+  TxId applied_;                             // by a leader
+  Epoch served_;                             // the last one whose leader had the whole state
 };
 
 }  // namespace varve

@@ -58,7 +58,8 @@ bool LiveState::may_get_past_failure() const {
 // Before feature version 6 a successor may have answered a repeat without leaving a record.
 bool LiveState::may_skip_failure() const {
   return may_get_past_failure() && !program_.facts().has_old_rules() &&
-         notes_.has_not_answered(failure_->txid, failure_->epoch);
+         (notes_.has_not_answered(failure_->txid, failure_->epoch) ||
+          later_.may_have_lost_skip(failure_->txid, program_.build()));
 }
 
 void LiveState::end_search_for_skip() {

@@ -53,10 +53,12 @@ Result<void> check_members(const StateMachine& machine) {
       return fail(
           ErrorCode::kInvalidArgument,
           fmt::format(
-              "{} has a member that no image holds, so a restart would lose its value: {} "
+              "{} has a member that no image holds, so a restart would lose its changes: {} "
               "bytes at offset {}, {}. Keep state in a varve::RecordValue or a map. "
               "Declare a setting, or what finish_load() rebuilds, as "
-              "`varve::Transient<T> name{{*this}}` (varve/transient.h), and use it as *name",
+              "`varve::Transient<T> name{{*this}}` (varve/transient.h), and use it as *name. "
+              "If those bytes are no state, as in a base class or in the holder of a map, "
+              "start with `static_cast<varve::StateMachine&>(state)`",
               boost::core::demangle(typeid(machine).name()), gap(), next - object.first,
               member.first == end ? "at the end" : "before a map or another Varve member"));
     next = std::max(next, member.first + member.bytes);

@@ -114,7 +114,12 @@ void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
   if (!timer || timer->getSetBy() != due.set_by.value) return;  // R109
   const auto change = [&] {
     remove(due.key);
-    if (!is_skipped && on_expiry_) on_expiry_(due.key);
+    try {
+      if (!is_skipped && on_expiry_) on_expiry_(due.key);
+    } catch (const Rollback&) {
+      // Nobody would get its reply, and the timer would be due again.
+      throw std::logic_error("the function of a timer has thrown a varve::Rollback");
+    }
     return Reply();
   };
   MapSet& maps = MapSet::of(maps_);

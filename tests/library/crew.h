@@ -127,6 +127,7 @@ class Crew : public RecordState<Request, Request> {
   void expire(const std::string& key) {
     if (key == "poison") poison.strike(key);
     if (key == "bug") throw std::domain_error(key);
+    if (key == "rollback") throw Rollback({});
     items.put(request("", key, rank_of(key) + 1).root<Request>().getItem());
   }
 

@@ -170,6 +170,17 @@ TEST_F(SkipRules, R157_an_expiry_that_throws_keeps_its_timer_and_delays_no_other
   expect_items("a=1 ");
 }
 
+TEST_F(SkipRules, R157_a_rollback_of_an_expiry_is_a_bug_too) {
+  ASSERT_TRUE(commit("deadline", "rollback", 100));
+  expect_items("", 1);
+  EXPECT_THAT(core(leader()).status().skips.last_exception, HasSubstr("Rollback"));
+}
+
+TEST(RepeatFinder, R158_a_key_that_is_logged_again_has_had_its_effect_again) {
+  RepeatFinder finder;
+  for (int use = 0; use < 2; ++use) EXPECT_TRUE(finder.had_effect({{Uuid{1, 2}, kBirthOfKey}, 1}));
+}
+
 TEST_F(SkipRules, U25_a_skipped_request_uses_up_its_number) {
   const ClientId own{Uuid{1, 2}, core(leader()).applied()};
   for (const bool restarts : {false, false, true}) {

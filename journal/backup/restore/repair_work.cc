@@ -18,11 +18,12 @@
 #include "journal/backup/copy/image_transfer.h"
 #include "journal/backup/restore/file_swap.h"
 #include "journal/backup/restore/repair_plan.h"
+#include "journal/inode_record.h"
+#include "journal/recovery_writer.h"
 #include "journal/shared/shared_directory.h"
 #include "journal/shared/shared_epochs.h"
 #include "journal/stored/stored_objects.h"
 #include "store/directory_store.h"
-#include "journal/inode_record.h"
 
 namespace varve {
 namespace {
@@ -124,7 +125,8 @@ std::vector<FramePtr> LogRewrite::begin_epoch(const std::string& host) {
                        .wall_us = wall_us_};
   frames.push_back(open_segment(like));
   frames.push_back(seal_record(
-      encode(EpochStart{plan_.slots.promised_to, fmt::format("recovery {}", plan_.number), host}),
+      encode(EpochStart{plan_.slots.promised_to,
+                        fmt::format("{}{}", kRecoveryWriterPrefix, plan_.number), host}),
       like));
   return frames;
 }

@@ -222,6 +222,28 @@ TEST(AnyData, gives_one_state_in_each_way) {
   run_cases(100);
 }
 
+TEST(AnyData, R154_a_restore_that_ends_before_a_skip_finishes_that_skip) {
+  const auto put = [](std::int64_t id, Operation::Ending ending) {
+    return make_message<Operation>([&](Operation::Builder made) {
+      made.initRecord().setId(id);
+      made.setEnding(ending);
+    });
+  };
+  Site site(1);
+  Program state;
+  auto leader = site.leader(state);
+  ASSERT_TRUE(site.commit(*leader, put(1, Operation::Ending::NONE)));
+  ASSERT_FALSE(site.commit(*leader, put(2, Operation::Ending::BUG)));
+  const TxId bug = leader->replica().core().status().skips.last_txid;
+  site.world().run_for(200ms);
+  site.back_up();
+  leader = nullptr;
+  must(site.restore("/backup", bug));
+  Program restored;
+  must(site.world().wait(site.open_restored(restored)->replica().close()));
+  EXPECT_EQ(restored.ids.size(), 1U);
+}
+
 TEST(AnyData, many_seeds) {
   run_cases(2000);
 }
