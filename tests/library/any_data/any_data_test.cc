@@ -218,6 +218,40 @@ void run_cases(std::uint64_t count) {
     ASSERT_NO_THROW(Case(seed).run()) << "seed " << seed;
 }
 
+// Without a cluster a case is quick. Half of the transactions meet a view, which keeps old records.
+void run_maps_alone(std::uint64_t seed) {
+  Generator draw(seed);
+  Model model(false);
+  Program state;
+  std::shared_ptr<const StateView> view;
+  for (unsigned left = 1 + draw.below(8); left > 0; --left) {
+    const MessageBytes message = draw.transaction_of_steps();
+    if (draw.below(2) == 0) view = state.freeze();
+    const std::optional<Reply> expected = model.apply(message.root<Operation>());
+    std::optional<Reply> reply;
+    const bool has_thrown = kj::runCatchingExceptions([&] {
+                              reply =
+                                  static_cast<StateMachine&>(state).apply(TxId{1}, message.bytes());
+                            }) != nullptr;
+    demand(has_thrown == !expected, "only the program or only the model has thrown");
+    demand(has_thrown || (reply->code == expected->code && reply->data == expected->data),
+           "the replies differ");
+  }
+  const Contents found = state.contents(model.timer_keys());
+  for (const auto& [name, expected] : model.contents())
+    demand(found.at(name) == expected, name + " differs");
+}
+
+TEST(AnyData, R150_undo_and_loops_agree_with_the_model) {
+  for (std::uint64_t seed = first_seed(); seed < first_seed() + 1000; ++seed)
+    ASSERT_NO_THROW(run_maps_alone(seed)) << "seed " << seed;
+}
+
+TEST(AnyData, many_seeds_of_undo_and_loops) {
+  for (std::uint64_t seed = first_seed(); seed < first_seed() + 20'000; ++seed)
+    ASSERT_NO_THROW(run_maps_alone(seed)) << "seed " << seed;
+}
+
 TEST(AnyData, gives_one_state_in_each_way) {
   run_cases(100);
 }

@@ -34,6 +34,13 @@ class Generator {
     });
   }
 
+  MessageBytes transaction_of_steps() {
+    return make_message<Operation>([this](Operation::Builder made) {
+      made.setEnding(ending(4));
+      add_steps(made);
+    });
+  }
+
  private:
   using Value = capnp::DynamicValue;
 
