@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -80,14 +81,15 @@ std::uint32_t write_while(const std::function<bool(std::uint32_t)>& continues, i
 }
 
 varve::Options options_in(const std::string& directory) {
-  varve::Options options{.journal = "file://" + directory, .log = [](auto, auto) {}};
+  std::filesystem::create_directories(directory);
+  varve::Options options{.journal = "file://" + directory + "/journal", .log = [](auto, auto) {}};
   options.create_if_missing = true;
   options.checkpoint_transactions = UINT32_MAX;
   return options;
 }
 
 double rate_of_writes(const std::string& profile, int in_flight, int seconds, std::uint32_t every) {
-  const auto client = varve::Client::open(profile).value();
+  const auto client = varve::Client::open(varve::ClientOptions::read(profile).value()).value();
   const Send send = [&](auto, auto bytes, auto done) { client->submit(bytes, std::move(done)); };
   write_while([](auto number) { return number == 1; }, 1, 0, send);  // it finds the leader
   const auto began = Clock::now();
@@ -98,11 +100,11 @@ double rate_of_writes(const std::string& profile, int in_flight, int seconds, st
 
 double seconds_of_replay(const std::string& directory, std::uint32_t count, std::uint32_t every) {
   State first;
+  State second;
   auto engine = varve::Engine::open(options_in(directory), first).value();
   write_while([count](auto number) { return number <= count; }, 1000, every,
               [&](auto, auto bytes, auto done) { engine->submit(bytes, std::move(done)); });
   engine.reset();
-  State second;
   const auto began = Clock::now();
   engine = varve::Engine::open(options_in(directory), second).value();
   if (engine->status().checkpoint.last_txid.value != 0) throw std::logic_error("it has an image");
