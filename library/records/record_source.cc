@@ -10,6 +10,7 @@
 #include "library/records/record_cells.h"
 #include "library/records/record_table.h"
 #include "library/records/source_search.h"
+#include "varve/record_state.h"
 
 namespace varve::detail {
 namespace {

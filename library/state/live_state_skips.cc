@@ -79,7 +79,7 @@ std::optional<Skip> LiveState::skip_own_failure(const TransactionCursor& transac
       transaction.kind() == FrameKind::kExpiry && program_.facts().has_old_rules();
   if (!failure_->is_undone || would_lose_timer) return std::nullopt;
   CHECK(notes_.has_not_answered(transaction.txid(), transaction.epoch()), transaction.txid().value);
-  const Skip record = skip_of_failure(true);
+  Skip record = skip_of_failure(true);
   failure_.reset();
   awaits_own_skips_ = true;
   skip(transaction, record);

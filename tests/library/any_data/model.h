@@ -22,7 +22,7 @@ class Model {
   std::optional<Reply> apply(Operation::Reader operation) {
     Model after = *this;
     try {
-      const Reply reply = after.take_steps(operation);
+      Reply reply = after.take_steps(operation);
       *this = std::move(after);
       return reply;
     } catch (const Rollback& rollback) {

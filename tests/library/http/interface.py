@@ -66,7 +66,8 @@ class WithSchema(ClusterTest):
         after = self.ok(self.link().ask("query", NO_JOB))["txid"]
         if after > before:  # the leader logs its checksums after each write
             logged = self.cluster.varve("log", "cat", "--json", "--from", before + 1, "--to", after)
-            self.assertEqual({json.loads(line)["kind"] for line in logged.splitlines()}, {"checksums"})
+            kinds = {json.loads(line)["kind"] for line in logged.splitlines()}
+            self.assertEqual(kinds, {"checksums"})
 
     def waiting(self, link, question):
         tag = self.ok(link.ask("query", question))["tag"]
@@ -130,7 +131,7 @@ class WithSchema(ClusterTest):
             for number in range(1, 66):
                 self.ok(link.ask("submit", job(), *numbered(client, number)))
             for link in (self.link(host=host) for host in HOSTS):
-                self.refused(link.ask("submit", job(), *numbered(client, 67)), 409, "next number is 66")
+                self.refused(link.ask("submit", job(), *numbered(client, 67)), 409, "is 66")
                 self.refused(link.ask("submit", job(), *numbered(client, 1)), 410, "number 1 ")
 
     def test_a_key_names_one_write_of_one_certificate(self):

@@ -18,9 +18,10 @@ ROUND = 200  # requests of each writer
 
 
 def client_of(hosts):
-    servers = [tomllib.loads(file_of(host).read_text())["replica"]["api"] for host in hosts]
-    return Client([f"{host}:{api.rsplit(':', 1)[1]}" for host, api in zip(hosts, servers, strict=True)],
-                  Path("cluster/anna"))
+    def address_of(host):
+        api = tomllib.loads(file_of(host).read_text())["replica"]["api"]
+        return f"{host}:{api.rsplit(':', 1)[1]}"
+    return Client([address_of(host) for host in hosts], Path("cluster/anna"))
 
 
 def request(verb, key, rank=0):
@@ -33,7 +34,8 @@ class Bugs(Stage):
     def init_without_nodes(self, journal, hosts=HOSTS):
         self.init(hosts=hosts)
         for file in Path("cluster").glob("**/*.toml"):
-            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{journal}"', file.read_text()))
+            text = re.sub(r"(?m)^journal = .*", f'journal = "{journal}"', file.read_text())
+            file.write_text(text)
 
     def write(self, key, host):
         client = client_of([host])
@@ -111,7 +113,8 @@ class Bugs(Stage):
         arbiter = start_zookeeper(self.processes) + "/arbiter"
         for host in HOSTS[:2]:
             text = file_of(host).read_text()
-            file_of(host).write_text(text.replace("[replica]\n", f'[replica]\narbiter = "{arbiter}"\n'))
+            file_of(host).write_text(
+                text.replace("[replica]\n", f'[replica]\narbiter = "{arbiter}"\n'))
         self.live(HOSTS[:2])
 
     def test_file(self):

@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import json
-import re
 import select
 import shutil
 import signal

@@ -107,8 +107,9 @@ class ClockTrial {
     const Result<Inventory> all = co_await read_backup(console, url, wanted);
     has_moment_ = all.has_value();
     // The journal may have purged that moment between two backups.
-    if (all || all.error().code() == ErrorCode::kNotFound) co_return ok();
-    // If the frames beside that gap have wrong times, the restore doubts the time instead.
+    if (all ? wanted.to.has_value() : all.error().code() == ErrorCode::kNotFound) co_return ok();
+    // If the frames beside that gap have wrong times, the restore doubts the time instead. If all
+    // later frames have earlier times, the restore can only tell of the gap, and takes the end.
     BackupReading newest;
     CO_ASSIGN_OR_RETURN(const Inventory kept, co_await read_backup(console, url, newest));
     const auto has = [&kept](TxId txid) {
@@ -116,6 +117,8 @@ class ClockTrial {
         return run.before.txid < txid && txid <= run.last.txid;
       });
     };
+    has_moment_ = has_moment_ && has(before) && has(after);
+    if (all) co_return ok();
     if (all.error().code() == ErrorCode::kRefused && (!has(before) || !has(after))) co_return ok();
     co_return fail(all.error());
   }
