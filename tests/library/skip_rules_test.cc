@@ -127,19 +127,13 @@ TEST_F(SkipRules, R154_the_same_replica_skips_in_a_later_term) {
   expect_items("a=1 b=2 ");
 }
 
-TEST_F(SkipRules, R154_a_replica_skips_nothing_that_it_has_answered) {
-  const std::size_t host = leader();
-  kill((host + 1) % 3);
-  kill((host + 2) % 3);
-  ASSERT_TRUE(commit("put", "a", 1));
-  kill(host);  // before a record of checksums shows that the transaction was applied
-  crew::Crew careless;
-  careless.probes().on_apply = [] { throw std::domain_error("only now"); };
-  SimServer server(machine(host), cluster.url());
-  server.program = &careless;
-  const bool has_started = world().wait(server.start()).has_value();
-  pass(15s);
-  EXPECT_FALSE(has_started && server.leads());
+TEST(ApplyNotes, R154_a_replica_skips_nothing_that_it_has_answered) {
+  ApplyNotes notes;
+  notes.begin_term(Epoch{5}, TxId{10});
+  notes.note_answers(TxId{12});
+  EXPECT_TRUE(notes.has_not_answered(TxId{13}, Epoch{5}));
+  EXPECT_FALSE(notes.has_not_answered(TxId{12}, Epoch{5}));
+  EXPECT_FALSE(notes.has_not_answered(TxId{13}, Epoch{4}));
 }
 
 TEST_F(SkipRules, R155_no_image_lies_between_a_transaction_and_its_skip) {

@@ -199,6 +199,7 @@ TEST_F(MapSlips, R151_a_loop_visits_each_key_of_its_beginning_once) {
   std::vector<std::int64_t> counts;
   for (const Item::Reader one : by_count_) {
     counts.push_back(one.getCount());
+    ASSERT_LE(counts.size(), 4U);
     items_.change(one.getId(), add_one);  // its entry moves ahead of the loop
     items_.change(3, add_one);
     items_.put(item(one.getId() + 100));
