@@ -24,6 +24,7 @@ struct Host {
   std::string address;
   kj::Own<NodeConnection> connection;
   std::optional<wire::CopyState> copy;
+  std::uint32_t level = kChecksumLevel;  // the highest that a node without a copy reads
 };
 
 Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
@@ -45,6 +46,7 @@ Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
       boot = copy->boot;
     } else if (const auto* facts = std::get_if<wire::NodeFacts>(&host.connection->opened())) {
       boot = facts->boot;
+      host.level = facts->level;
     }
     if (!boots.insert(boot).second)
       co_return fail(
@@ -122,7 +124,10 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.start = begun->start;
   } else {
     configuration.min_copies = plan.min_copies;
-    configuration.level = kChecksumLevel;
+    // A node of 0.8.0 could not open a journal of the newest feature version.
+    const bool has_older_node =
+        std::ranges::any_of(hosts, [](const Host& host) { return host.level < kChecksumLevel; });
+    configuration.level = has_older_node ? kBaseLevel : kChecksumLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});
