@@ -227,7 +227,8 @@ TEST_F(GoldenProgram, level_6_has_names_checksums_keys_and_a_skip) {
     EXPECT_EQ(engine->submit(key, crew::request("put", "a", 9)).get().error().code(),
               ErrorCode::kOutOfOrder);
   }
-  options_.image_directory = data_ + "/no_images";
+  std::filesystem::remove_all(data_);  // those starts may have made an image of the whole log
+  copy("level6");
   crew::Crew changed;
   changed.probes().on_apply = [&changed] { changed.items.put(crew::Item::Reader()); };
   EXPECT_THAT(Engine::open(options_, changed).error().text(), HasSubstr("\"items\""));

@@ -84,7 +84,7 @@ class ByNotes : public TwoByNotes, public ::testing::WithParamInterface<std::str
     const Accidents::Contents older = is_store ? all_.store().objects : files.contents();
     all_[0].submit("lost");
     all_[0].settle();
-    all_.rest(std::chrono::seconds(2));  // for the record of checksums
+    if (is_store) all_.rest(std::chrono::seconds(2));  // a later record would leave a gap
     if (is_store)
       all_.store().objects = older;
     else

@@ -25,12 +25,13 @@ class SkipRules : public ::testing::Test, public CrewHosts {
   void reconnect(std::size_t host) {
     for (const char* node : {"n1", "n2", "n3"}) world().network().heal(name_of(host), node);
   }
-  // The leader applies a bug and a put, and cannot commit the skip.
+  // The leader applies a put between two bugs, and cannot commit the skips.
   SimServer& fail_and_lose_the_nodes(std::size_t host) {
     states.at(host)->probes().on_apply = [this, host] { cut_from_nodes(host); };
     SimServer& server = *servers.at(host);
     server.submit(crew::request("bug", "x"));
     server.submit(crew::request("put", "a", 1));
+    server.submit(crew::request("bug", "y"));
     pass(300ms);
     states.at(host)->probes().on_apply = [] {};
     return server;
@@ -73,7 +74,7 @@ TEST_F(SkipRules, R152_a_bug_costs_one_request) {
 TEST_F(SkipRules, R152_no_later_answer_comes_before_the_skip_is_committed) {
   SimServer& server = fail_and_lose_the_nodes(leader());
   EXPECT_TRUE(server.results.empty());
-  until([&server] { return server.results.size() == 2; });
+  until([&server] { return server.results.size() == 3; });
   for (const Result<Committed>& done : server.results) EXPECT_FALSE(done);
 }
 

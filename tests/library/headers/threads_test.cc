@@ -17,6 +17,7 @@ TEST_F(OddProgram, validate_reads_the_state_under_a_lock_that_the_start_holds) {
     return counter_.count == 0;
   };
   commit(*open(counter_));
+  options_.accept_changed_replay = true;  // a new build would validate the log at its start
   std::unique_lock lock(mutex);
   const auto engine = open(counter_);
   lock.unlock();
