@@ -5,7 +5,7 @@ varve_library(hadoop
           yarn_journal.cc yarn_settings.cc
   LINKS varve_rm varve_java_events varve_java_store)
 
-if(NOT VARVE_JNI_HEADERS OR NOT VARVE_BUILD_TOOLS)
+if(NOT COMMAND varve_jni_library OR NOT VARVE_BUILD_TOOLS)
   return()
 endif()
 

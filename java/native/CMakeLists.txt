@@ -4,7 +4,15 @@ varve_library(java_events SOURCES event_queue.cc LINKS varve_base)
 
 find_path(VARVE_JNI_HEADERS jni.h HINTS $ENV{JAVA_HOME}/include /usr/lib/jvm/default-java/include
           NO_CMAKE_FIND_ROOT_PATH)
-if(NOT VARVE_JNI_HEADERS)
+# A C++ project needs neither jar, and several distributions have no static OpenSSL.
+find_library(VARVE_STATIC_SSL libssl.a)
+find_library(VARVE_STATIC_CRYPTO libcrypto.a)
+if(NOT VARVE_JNI_HEADERS OR NOT VARVE_STATIC_SSL OR NOT VARVE_STATIC_CRYPTO)
+  foreach(jar_library varve_java varve_jni)
+    add_custom_target(${jar_library}
+      COMMAND ${CMAKE_COMMAND} -E echo "The jars need jni.h, libssl.a and libcrypto.a."
+      COMMAND ${CMAKE_COMMAND} -E false)
+  endforeach()
   return()
 endif()
 # For the linter, which checks a header with the flags of any source beside it.
