@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <cstdint>
 #include <set>
 
@@ -20,13 +21,11 @@ class GaugeLine {
 
   bool is_sound() {
     if (!is_utf8(rest_)) return false;
-    skip_blanks();
     if (rest_.empty()) return true;
     if (take('#')) return is_sound_comment();
-    if (!take_metric() || (take('{') && !take_labels()) || !is_number<double>(take_word()))
-      return false;
+    if (!take_metric() || (take('{') && !take_labels()) || !is_value(take_word())) return false;
     const std::string_view time = take_word();
-    return (time.empty() || is_number<std::int64_t>(time)) && rest_.empty();
+    return (time.empty() || is_time(time)) && rest_.empty();
   }
 
  private:
@@ -36,11 +35,20 @@ class GaugeLine {
     return true;
   }
   template <typename Number>
-  static bool is_number(std::string_view word) {
-    if (word.starts_with('+') && !word.starts_with("+-")) word.remove_prefix(1);
-    Number number{};
+  static bool read_number(std::string_view word, Number& number) {
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
     return error == std::errc() && end == word.data() + word.size();
+  }
+  // Prometheus takes NaN only without a sign and a payload.
+  static bool is_value(std::string_view word) {
+    const bool has_plus = word.starts_with('+') && !word.starts_with("+-");
+    double value = 0;
+    return read_number(word.substr(has_plus ? 1 : 0), value) &&
+           (!std::isnan(value) || word.size() == 3);
+  }
+  static bool is_time(std::string_view word) {
+    std::int64_t time = 0;
+    return !word.starts_with('-') && read_number(word, time);
   }
 
   bool is_sound_comment() {
@@ -105,8 +113,11 @@ class GaugeLine {
 SoundGauges sound_gauges_in(std::string_view lines) {
   SoundGauges gauges;
   while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
+    std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    // Prometheus refuses the whole page for an indented sample, or a blank behind a type.
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
     if (GaugeLine(line).is_sound())
       gauges.text.append(line) += '\n';
     else if (gauges.wrong.empty())

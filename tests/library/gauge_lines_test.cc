@@ -11,10 +11,14 @@ namespace varve {
 namespace {
 
 TEST(GaugeLines, each_form_of_the_text_format_stays) {
-  for (const std::string line : {"", "a 1", "a:b_2 -1.5e3 1700000000000", "  a{} +Inf", "a NaN",
-                                 "a\t{ b = \"}\" , } 1 ", R"(a{b="\"\\\n",c="ä"} 0)", "# any {text",
+  for (const std::string line : {"", "a 1", "a:b_2 -1.5e3 1700000000000", "a{} +Inf", "a NaN",
+                                 "a\t{ b = \"}\" , } 1", R"(a{b="\"\\\n",c="ä"} 0)", "# any {text",
                                  "# HELP a any \"text", "# TYPE a gauge", "varve_kv_keys 3"})
     EXPECT_EQ(sound_gauges_in(line + "\n").text, line + "\n");
+}
+
+TEST(GaugeLines, a_line_loses_the_blanks_at_its_ends) {
+  EXPECT_EQ(sound_gauges_in("  a 1\r\n# TYPE b gauge \n").text, "a 1\n# TYPE b gauge\n");
 }
 
 TEST(GaugeLines, a_wrong_line_spoils_no_other_line) {
@@ -24,7 +28,9 @@ TEST(GaugeLines, a_wrong_line_spoils_no_other_line) {
                                  "a one",
                                  "a 1 2 3",
                                  "a 1 2.5",
-                                 "a 1\r",
+                                 "a -nan",
+                                 "a nan(1)",
+                                 "a 1 +5",
                                  R"(a{b="the "big" run"} 1)",
                                  R"(a{b="open} 1)",
                                  R"(a{b="\"} 1)",
