@@ -68,6 +68,17 @@ std::string plain_host_name(std::string_view host) {
   return plain;
 }
 
+std::string own_address_among(const std::vector<std::string>& addresses, std::string_view name) {
+  const std::string own = plain_host_name(name) + ".";
+  const auto is_own = [&own](const std::string& address) {
+    const std::string host =
+        plain_host_name(parse_host_port(address).value_or(HostPort()).host) + ".";
+    return host.starts_with(own) || own.starts_with(host);
+  };
+  return std::ranges::count_if(addresses, is_own) == 1 ? *std::ranges::find_if(addresses, is_own)
+                                                       : "";
+}
+
 bool is_same_address(std::string_view a, std::string_view b) {
   const std::optional<HostPort> one = parse_host_port(a);
   const std::optional<HostPort> other = parse_host_port(b);

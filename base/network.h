@@ -53,6 +53,8 @@ class Network {
   virtual kj::Promise<kj::Own<Listener>> listen(std::string address) = 0;
   // When the certificate ends that new connections show, in seconds since 1970; 0: they show none.
   virtual std::uint64_t certificate_end_s() const { return 0; }
+  // Why peers refuse that certificate; empty: they take it.
+  virtual std::string certificate_problem() const { return {}; }
   // How often the certificate or the trusted authorities have been replaced.
   virtual std::uint64_t certificate_changes() const { return 0; }
   // Null: a caller may connect at once. Otherwise it takes a turn first, and starts its timers

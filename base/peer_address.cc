@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <string_view>
 
 namespace varve {
 
@@ -21,8 +22,11 @@ std::string address_of_peer(kj::AsyncIoStream& stream) {
   if (address.ss_family == AF_INET6)
     bytes = &reinterpret_cast<const sockaddr_in6*>(&address)->sin6_addr;
   if (failed != nullptr || bytes == nullptr) return {};
-  return ::inet_ntop(address.ss_family, bytes, text.data(), text.size()) == nullptr ? ""
-                                                                                    : text.data();
+  if (::inet_ntop(address.ss_family, bytes, text.data(), text.size()) == nullptr) return {};
+  // A listener at * sees a peer of IPv4 in this form.
+  constexpr std::string_view kMapped = "::ffff:";
+  const std::string_view plain = text.data();
+  return std::string(plain.starts_with(kMapped) ? plain.substr(kMapped.size()) : plain);
 }
 
 }  // namespace varve

@@ -26,4 +26,14 @@ std::vector<std::string> member_addresses_of_both(const std::string& first,
   return addresses;
 }
 
+bool is_another_node(const Configuration& configuration, const std::string& address, Uuid disk) {
+  const auto member = std::ranges::find(configuration.members, address, &Member::address);
+  return member != configuration.members.end() && member->disk != disk;
+}
+
+bool is_another_node(const std::string& configuration, const std::string& address, Uuid disk) {
+  const Result<Configuration> decoded = decode_configuration(as_bytes(configuration));
+  return decoded && is_another_node(*decoded, address, disk);
+}
+
 }  // namespace varve

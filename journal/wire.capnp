@@ -88,6 +88,7 @@ struct Health @0xb62d94f1e07a35c8 {
   memoryBytes @1 :UInt64;       # that count against the limit
   memoryLimitBytes @2 :UInt64;  # the limit that its process is nearest to; 0: unknown
   writeProblem @3 :Text;        # why the journal takes no write; empty: nothing has shown that
+  clientProblem @4 :Text;       # why a client is not served at this replica
 
   struct Disk @0xf3817ac54be9d026 {
     use @0 :UInt8;              # wire::ReplicaDisk::Use; a reader skips one that it does not know
@@ -109,6 +110,9 @@ struct Readiness @0xe7b4a2c95d16f083 {
   unused @6 :UInt8;
   waitCause @7 :Text;           # where it has kept callers waiting in the last minute
   leaseDelay @8 :Text;          # of the leader: how late leases have ended in that time, and why
+  reached @9 :List(Id);         # the replicas that answer it at their addresses for clients
+  unreached @10 :List(Id);      # those that do not
+  hasOrder @11 :Bool;           # it is carrying out an order of an operator
 
   struct Voter @0x9c35d8e07a41b6f2 {
     disk @0 :Id;
@@ -153,6 +157,7 @@ struct RollCall @0xc6746153971de55b {
   tryNumber @3 :UInt64;         # a change asks the replica for a new try as a writer
   verdict @4 :Text;             # why the node cannot store; empty: it can; absent in a roll call for a replica
   lacksImage @5 :Bool;          # no good image reaches the start of its purged log, or a segment after the image is lost
+  shareProblem @6 :Text;        # why the journal could not rely on this node if another one stopped
 }
 
 # The first message on each connection.

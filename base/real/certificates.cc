@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -25,8 +26,6 @@ constexpr std::size_t kShownNamesMax = 4;
 constexpr std::size_t kShownBytesMax = 200;
 
 struct Free {
-  void operator()(X509_STORE_CTX* check) const { ::X509_STORE_CTX_free(check); }
-  void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, ::X509_free); }
   void operator()(GENERAL_NAMES* names) const { ::GENERAL_NAMES_free(names); }
   void operator()(BIO* bio) const { ::BIO_free(bio); }
   void operator()(X509* certificate) const { ::X509_free(certificate); }
@@ -35,14 +34,6 @@ struct Free {
 
 std::unique_ptr<BIO, Free> reading(const std::string& text) {
   return std::unique_ptr<BIO, Free>(::BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-std::unique_ptr<STACK_OF(X509), Free> certificates_in(const std::string& pem) {
-  std::unique_ptr<STACK_OF(X509), Free> all(sk_X509_new_null());
-  const auto text = reading(pem);
-  while (X509* next = ::PEM_read_bio_X509_AUX(text.get(), nullptr, no_password, nullptr))
-    if (sk_X509_push(all.get(), next) <= 0) ::X509_free(next);
-  return all;
 }
 
 // A stranger's certificate may hold any bytes.
@@ -90,6 +81,10 @@ std::string fault_of(const X509* certificate, int error) {
                        date_of(::X509_get0_notBefore(certificate)));
   if (error == X509_V_ERR_CERT_REVOKED) return title + " is revoked";
   if (error == X509_V_ERR_HOSTNAME_MISMATCH) return title + " is not for this host name";
+  if (error == X509_V_ERR_INVALID_PURPOSE)
+    return title +
+           " has an unsuitable key usage: a client needs clientAuth, a host needs serverAuth too, "
+           "and both need digitalSignature";
   return fmt::format("{}, signed by {}, is not trusted: {}", title,
                      shown(::X509_get_issuer_name(certificate)),
                      ::X509_verify_cert_error_string(error));
@@ -147,29 +142,66 @@ void add_dates(const X509* certificate, std::int64_t now_s, CertificateFindings&
     findings.out_of_date = fault_of(certificate, X509_V_ERR_CERT_NOT_YET_VALID);
 }
 
-void add_chain(STACK_OF(X509) * own, const Authorities& authorities, std::int64_t now_s,
-               CertificateFindings& findings) {
-  const auto trusted = certificates_in(authorities.public_pem());
-  const std::unique_ptr<X509_STORE_CTX, Free> check(::X509_STORE_CTX_new());
-  if (check == nullptr ||
-      ::X509_STORE_CTX_init(check.get(), nullptr, sk_X509_value(own, 0), own) != 1)
-    return;
-  ::X509_STORE_CTX_set0_trusted_stack(check.get(), trusted.get());
-  ::X509_STORE_CTX_set_time(check.get(), 0, now_s);
-  ::X509_STORE_CTX_set_verify_cb(check.get(), pass_over_dates);
-  if (::X509_verify_cert(check.get()) != 1) {
-    findings.doubts.push_back(fault_of(check.get()) +
-                              "; peers with the same CAs refuse it: they need the root "
-                              "CA, and this file needs the intermediate certificates");
-    return;
+// Why the handshake has failed at this end.
+std::string cause_of_failure(const SSL& end) {
+  const std::string refusal = take_refusal();
+  const int cause = ERR_GET_REASON(::ERR_peek_last_error());
+  const bool is_weak = cause == SSL_R_CA_MD_TOO_WEAK || cause == SSL_R_CA_KEY_TOO_SMALL ||
+                       cause == SSL_R_EE_KEY_TOO_SMALL;
+  const std::string reason = ssl_error("a handshake with it fails").text();
+  if (refusal.empty() && is_weak)
+    return reason + ": a certificate of its chain has a weak signature or a short key";
+  if (refusal.empty())
+    return reason + ": it needs a key that TLS can use, such as P-256, Ed25519 or RSA";
+  switch (::SSL_get_verify_result(&end)) {
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+      return refusal +
+             "; peers with the same CAs refuse it: they need the root CA, and this file needs the "
+             "intermediate certificates";
+    default:
+      return refusal;
   }
-  const STACK_OF(X509)* chain = ::X509_STORE_CTX_get0_chain(check.get());
-  for (int i = 1; i < sk_X509_num(chain); ++i) add_dates(sk_X509_value(chain, i), now_s, findings);
+}
+
+// Empty: the handshake has succeeded. With an empty `name` the client takes any name.
+std::string shake_hands(const MemoryConnection& both, bool serves, const std::string& name,
+                        std::int64_t now_s) {
+  constexpr int kTurnsMax = 100;  // the buffer between the ends takes a long chain only in parts
+  if (!both.is_made) return ssl_error("trying a handshake").text();
+  SSL* const client = both.client.get();
+  SSL* const server = both.server.get();
+  ::SSL_set_verify(client, serves ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, pass_over_dates);
+  ::SSL_set_verify(server, ::SSL_get_verify_mode(server), pass_over_dates);
+  if (!name.empty())
+    ::X509_VERIFY_PARAM_set1_host(::SSL_get0_param(client), name.data(), name.size());
+  for (SSL* end : {client, server}) ::X509_VERIFY_PARAM_set_time(::SSL_get0_param(end), now_s);
+  for (int turn = 0; turn < kTurnsMax; ++turn) {
+    if (::SSL_is_init_finished(client) == 1 && ::SSL_is_init_finished(server) == 1) return {};
+    SSL* const end = turn % 2 == 0 ? client : server;
+    ::ERR_clear_error();
+    std::ignore = take_refusal();
+    if (::SSL_get_error(end, ::SSL_do_handshake(end)) == SSL_ERROR_SSL)
+      return cause_of_failure(*end);
+  }
+  return "a handshake with it does not end";
+}
+
+void add_chain(const STACK_OF(X509) * chain, const Authorities& authorities, std::int64_t now_s,
+               CertificateFindings& findings) {
+  for (int i = 1; i < sk_X509_num(chain); ++i) {
+    const X509* authority = sk_X509_value(chain, i);
+    add_dates(authority, now_s, findings);
+    if (now_s < seconds_of(::X509_get0_notBefore(authority))) findings.has_early_authority = true;
+  }
   if (const X509* revoked = authorities.first_revoked(chain))
     findings.revoked = fault_of(revoked, X509_V_ERR_CERT_REVOKED);
 }
 
-void add_name(X509* certificate, const std::string& host, CertificateFindings& findings) {
+void add_doubts(X509* certificate, const std::string& host, CertificateFindings& findings) {
   const auto is_exact = [](const std::string& name) { return name.find('*') == name.npos; };
   if (std::ranges::none_of(dns_names(certificate), is_exact)) {
     findings.doubts.push_back(title_of(certificate) +
@@ -185,17 +217,36 @@ void add_name(X509* certificate, const std::string& host, CertificateFindings& f
 
 }  // namespace
 
-CertificateFindings examine_certificate(const std::string& chain, const std::string& authorities,
-                                        const std::string& host, std::int64_t now_s) {
+MemoryConnection::MemoryConnection(SSL_CTX* context)
+    : client(::SSL_new(context), ::SSL_free), server(::SSL_new(context), ::SSL_free) {
+  BIO* client_end = nullptr;
+  BIO* server_end = nullptr;
+  is_made = client != nullptr && server != nullptr &&
+            ::BIO_new_bio_pair(&client_end, 0, &server_end, 0) == 1;
+  if (!is_made) return;
+  ::SSL_set_bio(client.get(), client_end, client_end);
+  ::SSL_set_bio(server.get(), server_end, server_end);
+  ::SSL_set_connect_state(client.get());
+  ::SSL_set_accept_state(server.get());
+}
+
+CertificateFindings examine_certificate(SSL_CTX& context, const Authorities& authorities,
+                                        const CertificateUse& use, std::int64_t now_s) {
   CertificateFindings findings;
-  const auto own = certificates_in(chain);
-  const Authorities trusted = Authorities::read(authorities).value_or(Authorities());
-  findings.list_faults = trusted.list_faults(now_s);
-  if (X509* first = sk_X509_value(own.get(), 0)) {
-    add_dates(first, now_s, findings);
-    add_chain(own.get(), trusted, now_s, findings);
-    add_name(first, host, findings);
+  findings.list_faults = authorities.list_faults(now_s);
+  X509* const own = ::SSL_CTX_get0_certificate(&context);
+  add_dates(own, now_s, findings);
+  const MemoryConnection nameless(&context);
+  findings.fault = shake_hands(nameless, use.serves, "", now_s);
+  if (findings.fault.empty())
+    add_chain(::SSL_get0_verified_chain(nameless.server.get()), authorities, now_s, findings);
+  for (const std::string& name : use.names) {
+    if (!findings.fault.empty()) break;
+    if (!shake_hands(MemoryConnection(&context), true, name, now_s).empty())
+      findings.fault =
+          fmt::format("{} is not for {}, under which the peers connect", title_of(own), name);
   }
+  add_doubts(own, use.names.empty() ? use.listening_name : "", findings);
   ::ERR_clear_error();
   return findings;
 }

@@ -4,6 +4,7 @@
 #include <openssl/types.h>
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,24 @@ std::string certificate_title(const X509& certificate);
 // True when the private key belongs to the first certificate; both are texts in PEM.
 bool is_key_of(const std::string& key, const std::string& certificate);
 
+// A client and a server with the same settings, which talk to each other in memory.
+struct MemoryConnection {
+  explicit MemoryConnection(SSL_CTX* context);
+
+  const std::unique_ptr<SSL, void (*)(SSL*)> client;
+  const std::unique_ptr<SSL, void (*)(SSL*)> server;
+  bool is_made = false;
+};
+
+// Each certificate must work for a client, because a server connects to its peers too.
+struct CertificateUse {
+  bool serves = false;
+  std::vector<std::string> names{};  // under which the peers connect
+  std::string listening_name{};      // counts without `names`, and only as a doubt
+
+  bool operator==(const CertificateUse&) const = default;
+};
+
 // What a process can find out about its own certificate.
 struct CertificateFindings {
   // The first end of a certificate in the chain, in seconds since 1970, and that certificate.
@@ -28,17 +47,25 @@ struct CertificateFindings {
   std::string ending;
   // Why no peer takes it at this time; empty: its dates are good.
   std::string out_of_date;
-  // Why some peers may refuse it. They may have other authorities, or use another name.
+  bool has_early_authority = false;  // the time of a CA in the chain has not begun
+  // Why a handshake with it fails at any time, for a peer with the same CAs; empty: it succeeds.
+  std::string fault;
+  // Why some peers may refuse it, or give it no permissions.
   std::vector<std::string> doubts;
   // Which certificate of the chain its own file of authorities revokes; empty: none.
   std::string revoked;
   std::vector<std::string> list_faults;  // as in Trust
+
+  // The first of the three reasons why it does not work; empty: it works.
+  const std::string& problem() const {
+    return !out_of_date.empty() ? out_of_date : (revoked.empty() ? fault : revoked);
+  }
 };
 
-// `chain` and `authorities` are texts in PEM. `host` is the name that the certificate should have;
-// empty: any name.
-CertificateFindings examine_certificate(const std::string& chain, const std::string& authorities,
-                                        const std::string& host, std::int64_t now_s);
+// The one test of a certificate: whole handshakes of the context with itself.
+// Precondition: the context keeps refusals.
+CertificateFindings examine_certificate(SSL_CTX& context, const Authorities& authorities,
+                                        const CertificateUse& use, std::int64_t now_s);
 
 // Of a peer's certificate that is refused, OpenSSL says only "certificate verify failed". After
 // this call the context's handshakes keep the reason for take_refusal().

@@ -1,6 +1,7 @@
 #include "base/real/control_groups.h"
 
 #include <sched.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <climits>
@@ -47,13 +48,22 @@ unsigned cores_of_groups(const std::string& root) {
   return static_cast<unsigned>(cores);
 }
 
-unsigned usable_cores() {
+UsableResources usable_resources() {
   cpu_set_t allowed;
   // The call fails on a machine with more cores than the set can hold.
   const unsigned cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
                              ? static_cast<unsigned>(CPU_COUNT(&allowed))
                              : std::thread::hardware_concurrency();
-  return std::min(cores, cores_of_groups());
+  UsableResources usable{std::clamp(cores, 1U, cores_of_groups())};
+  rlimit addresses{};
+  if (::getrlimit(RLIMIT_AS, &addresses) != 0 || addresses.rlim_cur == RLIM_INFINITY) return usable;
+  // The stacks for one core need some 32 MiB. They and the arenas each get an eighth of the limit.
+  const auto share = [&addresses](rlim_t bytes) {
+    return static_cast<unsigned>(std::clamp<rlim_t>(addresses.rlim_cur / 8 / bytes, 1, 1024));
+  };
+  usable.cores = std::min(usable.cores, share(32U << 20U));
+  usable.arenas = share(64U << 20U);
+  return usable;
 }
 
 }  // namespace varve

@@ -22,7 +22,12 @@ std::vector<ControlGroup> control_groups(std::string_view controller, const std:
 // The lowest quota of processor time among those groups, in whole cores, but at least 1.
 // UINT_MAX: no group has a quota.
 unsigned cores_of_groups(const std::string& root = "");
-// That number, or that of the cores on which the process may run, if those are fewer.
-unsigned usable_cores();
+
+// What the process may use under its affinity, its quota of processor time, and `ulimit -v`.
+struct UsableResources {
+  unsigned cores = 1;   // for the size of each pool; with 1 no thread spins
+  unsigned arenas = 0;  // of malloc, which reserves 64 MiB of addresses for each; 0: any number
+};
+UsableResources usable_resources();
 
 }  // namespace varve

@@ -39,6 +39,7 @@ void LoopThread::run(std::promise<Result<void>>& started) {
   }
   RealSeams& real = **made;
   real_ = &real;
+  KJ_DEFER(tls_ = nullptr);  // before the seams, which it uses
   if (auto opened = open_tls(); !opened) {
     started.set_value(std::move(opened));
     return;
@@ -58,7 +59,6 @@ void LoopThread::run(std::promise<Result<void>>& started) {
     mailbox_ = nullptr;
   }
   tasks.clear();
-  tls_ = nullptr;
 }
 
 Result<void> LoopThread::open_tls() {

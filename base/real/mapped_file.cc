@@ -41,7 +41,10 @@ Result<kj::Own<MappedFile>> map_file(const std::string& path, std::size_t bytes)
     return fail(ErrorCode::kLocked, "mapping " + path + ": it is in use");
   }
   const bool is_new = ::lseek(file, 0, SEEK_END) == 0;
-  if (is_new) inherit_owner_at(path);
+  if (const Result<void> given = is_new ? inherit_owner_at(path) : Result<void>(); !given) {
+    ::unlink(path.c_str());
+    return fail(given.error());
+  }
   // A store to a page without a block would raise SIGBUS on a full disk.
   if (const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes)); error != 0)
     return failed(error);

@@ -1,6 +1,8 @@
 #include "base/real/new_owner.h"
 
+#include <dirent.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <kj/io.h>
 #include <linux/capability.h>
 #include <sys/stat.h>
@@ -8,6 +10,10 @@
 #include <unistd.h>
 
 #include <array>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <tuple>
 
 namespace varve {
 namespace {
@@ -20,18 +26,64 @@ bool may_open_files_of_others() {
          (sets[0].effective & CAP_TO_MASK(CAP_DAC_OVERRIDE)) != 0;
 }
 
-}  // namespace
-
-void inherit_owner(int created, int directory) {
-  struct stat parent {};
-  if (::geteuid() != 0 || ::fstat(directory, &parent) != 0) return;
-  if (parent.st_uid == 0 || (parent.st_mode & S_IWOTH) != 0) return;
-  if (!may_open_files_of_others()) return;
-  [[maybe_unused]] const int changed = ::fchown(created, parent.st_uid, parent.st_gid);
+// A journal or a folder of images has at least one of these.
+bool is_name_of_varve(std::string_view name) {
+  return name == "VERSION" || name == "used_journal" || name.starts_with("fsimage_") ||
+         name.starts_with("epoch_");
 }
 
-void inherit_owner_at(const std::string& path) {
-  if (::geteuid() != 0) return;
+// Of the first such entry of `path`, which begins at `directory`.
+std::optional<struct stat> file_of_varve(int directory, const char* path) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(
+      ::fdopendir(::openat(directory, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
+  while (const dirent* entry = entries == nullptr ? nullptr : ::readdir(entries.get())) {
+    struct stat facts {};
+    if (is_name_of_varve(entry->d_name) &&
+        ::fstatat(::dirfd(entries.get()), entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
+        facts.st_uid != 0 && !S_ISLNK(facts.st_mode))
+      return facts;
+  }
+  return std::nullopt;
+}
+
+// Anybody can put such a file into /tmp. So a sticky directory passes its files' owner on only to
+// what a journal in that very directory consists of.
+std::optional<struct stat> neighbour_of(const struct stat& created, const std::string& name,
+                                        int directory, const struct stat& home) {
+  if ((home.st_mode & S_ISVTX) != 0)
+    return S_ISDIR(created.st_mode) && !is_name_of_varve(name) ? std::nullopt
+                                                               : file_of_varve(directory, ".");
+  if (const auto beside = file_of_varve(directory, ".")) return beside;
+  struct stat above {};
+  if (::fstatat(directory, "..", &above, 0) != 0 || (above.st_mode & S_ISVTX) != 0)
+    return std::nullopt;
+  return file_of_varve(directory, "..");
+}
+
+}  // namespace
+
+Result<void> inherit_owner(int created, int directory, const std::string& name) {
+  struct stat home {};
+  struct stat own {};
+  if (::geteuid() != 0 || ::fstat(directory, &home) != 0 || ::fstat(created, &own) != 0) return {};
+  if (!may_open_files_of_others()) return {};
+  const bool is_shared = (home.st_mode & (S_IWGRP | S_IWOTH)) != 0;
+  const std::optional<struct stat> neighbour =
+      is_shared ? neighbour_of(own, name, directory, home) : std::nullopt;
+  if (neighbour && neighbour->st_uid != own.st_uid &&
+      ::fchown(created, neighbour->st_uid, neighbour->st_gid) != 0)
+    return fail(
+        ErrorCode::kPermission,
+        fmt::format("creating {0}: the files beside it belong to user {1}, and root may not "
+                    "give it to that user; run the command with sudo -u '#{1}'",
+                    name, neighbour->st_uid));
+  if (!neighbour && home.st_uid != 0 && (home.st_mode & S_IWOTH) == 0)
+    std::ignore = ::fchown(created, home.st_uid, home.st_gid);
+  return {};
+}
+
+Result<void> inherit_owner_at(const std::string& path) {
+  if (::geteuid() != 0) return {};
   const std::string plain = path.substr(0, path.find_last_not_of('/') + 1);
   const std::size_t name_at = plain.rfind('/') + 1;  // 0 without a slash
   const std::string folder = plain.substr(0, name_at) + ".";
@@ -41,8 +93,8 @@ void inherit_owner_at(const std::string& path) {
   const kj::AutoCloseFd created(
       ::openat(parent, plain.c_str() + name_at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat facts {};
-  if (::fstat(created, &facts) != 0) return;
-  if (S_ISDIR(facts.st_mode) || facts.st_nlink == 1) inherit_owner(created, parent);
+  if (::fstat(created, &facts) != 0 || (!S_ISDIR(facts.st_mode) && facts.st_nlink != 1)) return {};
+  return inherit_owner(created, parent, plain.substr(name_at));
 }
 
 }  // namespace varve

@@ -1,20 +1,24 @@
 // Who owns a new file or directory. Only their owner can open Varve's files. So whatever root
-// creates in the directory of another user must go to that user, or one command under sudo would
+// creates among the files of another user must go to that user, or one command under sudo would
 // lock a server out of its own journal.
 //
-// Errors: none. A root that may not change owners, or may not open the files of others, keeps the
-//         file, so that its own server starts.
+// The owner of the directory is that user, unless a group or everybody may write there, as on a
+// volume of Kubernetes. Then the owner of Varve's files in the directory or in its parent counts.
+//
+// Errors: a root that may not open the files of others keeps the file, so that its own server
+//         starts. kPermission: root may not give the file away, and the caller must remove it.
 #pragma once
 
 #include <string>
 
+#include "varve/error.h"
+
 namespace varve {
 
-// Gives `created` the owner and the group of `directory`, if this process is root and the directory
-// belongs to another user. A directory that everybody may write, such as /tmp, passes nothing on.
-void inherit_owner(int created, int directory);
+// Does nothing unless this process is root. `name` is that of `created` in `directory`.
+Result<void> inherit_owner(int created, int directory, const std::string& name);
 
 // The same for the file or directory that this process has just created at `path`.
-void inherit_owner_at(const std::string& path);
+Result<void> inherit_owner_at(const std::string& path);
 
 }  // namespace varve

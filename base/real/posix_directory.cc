@@ -110,7 +110,10 @@ Result<std::shared_ptr<PosixDirectory>> PosixDirectory::create(const std::string
   bool created = ::mkdir(path.c_str(), 0700) == 0;
   if (!created && errno != EEXIST)
     return fail(os_error(errno, fmt::format("creating directory {}", path)));
-  if (created) inherit_owner_at(path);
+  if (const Result<void> given = created ? inherit_owner_at(path) : ok(); !given) {
+    ::rmdir(path.c_str());
+    return fail(given.error());
+  }
   // We may have created an existing directory just before a crash: its name is durable only after
   // this sync.
   Result<std::shared_ptr<PosixDirectory>> parent = open(parent_of(path));

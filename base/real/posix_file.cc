@@ -135,7 +135,10 @@ Result<std::shared_ptr<PosixFile>> PosixFile::open(int directory_fd, const std::
   int fd = retry_eintr([&] { return ::openat(directory_fd, name.c_str(), flags, 0600); });
   if (fd < 0) return fail(os_error(errno, fmt::format("{} {}", doing, path)));
   kj::AutoCloseFd owned(fd);
-  if (create) inherit_owner(fd, directory_fd);
+  if (const Result<void> given = create ? inherit_owner(fd, directory_fd, name) : ok(); !given) {
+    ::unlinkat(directory_fd, name.c_str(), 0);
+    return fail(given.error());
+  }
   struct stat stat;
   if (::fstat(fd, &stat) != 0) return fail(os_error(errno, fmt::format("{} {}", doing, path)));
   if (!S_ISREG(stat.st_mode))

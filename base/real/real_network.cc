@@ -6,6 +6,7 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <optional>
 #include <sstream>
 #include <vector>
@@ -90,6 +91,11 @@ class ListenerOnLoop final : public Listener {
   kj::Own<Listener> inner_;
 };
 
+bool has_ipv6() {
+  const kj::AutoCloseFd socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return socket.get() >= 0 || errno != EAFNOSUPPORT;
+}
+
 // KJ joins the addresses of a name by commas, and connects to one after the other, however long
 // each is silent.
 std::vector<std::string> each_of(kj::NetworkAddress& addresses) {
@@ -132,6 +138,8 @@ kj::Own<Listener> RealNetwork::on_this_loop(kj::Own<Listener> listener) {
 
 kj::Promise<kj::Own<Listener>> RealNetwork::listen(std::string address) {
   using Listening = kj::Promise<kj::Own<Listener>>;
+  // KJ opens a socket of IPv6 for *, which a kernel may be built or booted without.
+  if (address.starts_with("*:") && !has_ipv6()) address.replace(0, 1, "0.0.0.0");
   // A socket stays where it was bound, so an old address is used only when the look-up fails.
   kj::Promise<void> confirmed = kj::READY_NOW;
   if (KnownAddresses* known = KnownAddresses::of(*this))

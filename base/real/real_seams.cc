@@ -1,10 +1,13 @@
 #include "base/real/real_seams.h"
 
-#include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <mutex>
 
+#include <malloc.h>
+
 #include "base/kj_error.h"
+#include "base/real/control_groups.h"
 #include "base/real/host_names.h"
 #include "base/real/open_seams.h"
 #include "base/real/real_stores.h"
@@ -16,12 +19,14 @@ namespace {
 
 constexpr int kWorkerNice = 5;  // checkpoints give way to the loop
 
-std::chrono::nanoseconds useful_spin(std::chrono::nanoseconds longest) {
-  return std::thread::hardware_concurrency() > 1 ? longest : std::chrono::nanoseconds(0);
-}
-
-unsigned or_one_per_core(unsigned threads) {
-  return threads > 0 ? threads : std::max(1u, std::thread::hardware_concurrency());
+// Also bounds malloc's arenas, unless the user has done that.
+RealSeamsOptions within_usable_resources(RealSeamsOptions options) {
+  const UsableResources usable = usable_resources();
+  if (usable.cores == 1) options.longest_spin = {};
+  if (options.worker_threads == 0) options.worker_threads = usable.cores;
+  if (usable.arenas != 0 && std::getenv("MALLOC_ARENA_MAX") == nullptr)
+    ::mallopt(M_ARENA_MAX, static_cast<int>(usable.arenas));
+  return options;
 }
 
 // KJ makes the whole process ignore SIGPIPE, and its children too. Our sockets do not need that.
@@ -45,16 +50,19 @@ kj::Network& with_host_names(kj::AsyncIoContext& io, Clock& clock, const LogSink
 }  // namespace
 
 RealSeams::RealSeams(RealSeamsOptions options)
+    : RealSeams(within_usable_resources(std::move(options)), Fitted()) {}
+
+RealSeams::RealSeams(RealSeamsOptions options, Fitted /*fitted*/)
     : log_(options.log ? std::move(options.log) : [](LogLevel, std::string_view) {}),
       io_(set_up_io_and_keep_sigpipe()),
-      mailbox_(io_.unixEventPort, io_.waitScope, useful_spin(options.longest_spin)),
+      mailbox_(io_.unixEventPort, io_.waitScope, options.longest_spin),
       disk_threads_(mailbox_, {.name = "varve-disk-",
                                .threads = options.disk_threads,
                                .threads_max = options.disk_threads_max,
-                               .longest_spin = useful_spin(options.longest_spin),
+                               .longest_spin = options.longest_spin,
                                .starts_empty = options.starts_without_threads}),
       worker_threads_(mailbox_, {.name = "varve-work-",
-                                 .threads = or_one_per_core(options.worker_threads),
+                                 .threads = options.worker_threads,
                                  .nice = kWorkerNice,
                                  .starts_empty = options.starts_without_threads}),
       clock_(mailbox_, io_.provider->getTimer()),

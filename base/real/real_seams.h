@@ -44,6 +44,9 @@ class RealSeams {
   kj::WaitScope& scope() { return io_.waitScope; }
 
  private:
+  struct Fitted {};
+  RealSeams(RealSeamsOptions options, Fitted fitted);
+
   LogSink log_;
   kj::AsyncIoContext io_;
   LoopMailbox mailbox_;

@@ -68,30 +68,6 @@ int select_protocol(SSL*, const unsigned char** selected, unsigned char* selecte
   return SSL_TLSEXT_ERR_OK;
 }
 
-// A server has read the first message of a client, in memory.
-struct Greeting {
-  explicit Greeting(SSL_CTX* context)
-      : client(::SSL_new(context), ::SSL_free), server(::SSL_new(context), ::SSL_free) {
-    BIO* client_end = nullptr;
-    BIO* server_end = nullptr;
-    is_made = client != nullptr && server != nullptr &&
-              ::BIO_new_bio_pair(&client_end, 0, &server_end, 0) == 1;
-    if (!is_made) return;
-    ::SSL_set_bio(client.get(), client_end, client_end);
-    ::SSL_set_bio(server.get(), server_end, server_end);
-    ::SSL_set_verify(client.get(), SSL_VERIFY_NONE, nullptr);
-    ::SSL_set_verify(server.get(), SSL_VERIFY_NONE, nullptr);
-    ::ERR_clear_error();
-    ::SSL_connect(client.get());
-    is_answered = ::SSL_get_error(server.get(), ::SSL_accept(server.get())) != SSL_ERROR_SSL;
-  }
-
-  const std::unique_ptr<SSL, void (*)(SSL*)> client;
-  const std::unique_ptr<SSL, void (*)(SSL*)> server;
-  bool is_made = false;
-  bool is_answered = false;
-};
-
 // The suites of TLS 1.3 that the machine's configuration allows, with the fastest one in front.
 std::string suites_by_speed(const SSL_CTX* context) {
   const STACK_OF(SSL_CIPHER)* allowed = ::SSL_CTX_get_ciphers(context);
@@ -111,9 +87,11 @@ std::string suites_by_speed(const SSL_CTX* context) {
 // to a peer.
 std::string groups_by_speed() {
   const std::shared_ptr<SSL_CTX> context(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free);
-  const Greeting greeting(context.get());
-  ::ERR_clear_error();
+  const MemoryConnection greeting(context.get());
   if (!greeting.is_made) return "";
+  ::SSL_do_handshake(greeting.client.get());
+  ::SSL_do_handshake(greeting.server.get());
+  ::ERR_clear_error();
   std::vector<int> allowed(
       static_cast<std::size_t>(SSL_get1_groups(greeting.server.get(), nullptr)));
   SSL_get1_groups(greeting.server.get(), allowed.data());
@@ -174,6 +152,16 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
                       ::EVP_PKEY_free);
   if (secret == nullptr) return wrong_file(files.key, "a private key in PEM, not encrypted");
   if (!is_key_of(key, certificate)) {
+    const auto has_key = [&](const OwnCertificate& one) {
+      return ::X509_check_private_key(one.get(), secret.get()) == 1;
+    };
+    const bool is_in_chain = std::ranges::any_of(chain, has_key);
+    ::ERR_clear_error();
+    if (is_in_chain)
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("reading {}: the certificates are in the wrong order: put the own "
+                              "certificate first, and the intermediate certificates after it",
+                              files.certificate));
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("reading {}: expected the key of {}, found another's", files.key,
                             files.certificate));
@@ -184,14 +172,6 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
   TRY(trust(context.get(), files.authorities, authorities));
   if (chain.size() == 1) complete_chain_once(context.get());
   return context;
-}
-
-Result<void> try_handshake(SSL_CTX& context, const TlsFiles& files) {
-  const Greeting greeting(&context);
-  if (!greeting.is_made) return fail(ssl_error("trying a handshake"));
-  // The server chooses a signature for its key when it answers the client's first message.
-  if (greeting.is_answered) return ok();
-  return wrong_file(files.key, "a key that TLS can use, such as P-256, Ed25519 or RSA");
 }
 
 std::string take_openssl_errors() {

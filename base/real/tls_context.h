@@ -23,9 +23,6 @@ Result<std::shared_ptr<SSL_CTX>> make_tls_context(const TlsFiles& files,
                                                   const std::string& key,
                                                   const std::string& authorities);
 
-// Begins a handshake with itself, in memory. OpenSSL loads keys that it cannot use in one.
-Result<void> try_handshake(SSL_CTX& context, const TlsFiles& files);
-
 // Empties this thread's queue of OpenSSL's errors, and gives them as one line.
 std::string take_openssl_errors();
 

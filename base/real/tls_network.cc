@@ -126,18 +126,30 @@ Result<kj::Own<TlsNetwork>> TlsNetwork::open(Network& network, Clock& clock, Tls
   return tls;
 }
 
-Result<std::vector<std::string>> TlsNetwork::check(const TlsFiles& files,
-                                                   const std::string& address,
-                                                   std::uint64_t wall_us) {
+Result<CertificateFindings> TlsNetwork::examine_files(const TlsFiles& files,
+                                                      const CertificateUse& use,
+                                                      std::uint64_t wall_us) {
   ASSIGN_OR_RETURN(const Texts texts, read_texts(files));
   ASSIGN_OR_RETURN(const auto context, make_context(files, texts));
-  TRY(try_handshake(*context, files));
-  const std::int64_t now_s = whole_seconds(wall_us);
-  const CertificateFindings findings =
-      examine_certificate(texts.certificate, texts.authorities, listening_name(address), now_s);
-  if (!findings.out_of_date.empty()) TRY(refuse_certificate(files, findings.out_of_date));
-  if (!findings.revoked.empty()) TRY(refuse_certificate(files, findings.revoked));
-  return warnings_of(files, findings, now_s, true);
+  ASSIGN_OR_RETURN(const Authorities authorities, Authorities::read(texts.authorities));
+  return examine_certificate(*context, authorities, use, whole_seconds(wall_us));
+}
+
+Result<std::vector<std::string>> TlsNetwork::check(const TlsFiles& files, const CertificateUse& use,
+                                                   std::uint64_t wall_us) {
+  ASSIGN_OR_RETURN(const CertificateFindings findings, examine_files(files, use, wall_us));
+  if (!findings.problem().empty()) TRY(refuse_certificate(files, findings.problem()));
+  return warnings_of(files, findings, whole_seconds(wall_us), true);
+}
+
+CertificateUse TlsNetwork::use_of_server(const std::string& listen,
+                                         const std::vector<std::string>& addresses) {
+  CertificateUse use{.serves = true, .listening_name = listening_name(listen)};
+  for (const std::string& address : addresses)
+    if (const std::string name = listening_name(address);
+        !name.empty() && std::ranges::count(use.names, name) == 0)
+      use.names.push_back(name);
+  return use;
 }
 
 Result<void> TlsNetwork::start_handshake_thread(LoopMailbox& mailbox) {
@@ -147,6 +159,7 @@ Result<void> TlsNetwork::start_handshake_thread(LoopMailbox& mailbox) {
 }
 
 Result<void> TlsNetwork::reload() {
+  if (own_addresses) use_for(use_of_server(listen_, own_addresses()));
   ASSIGN_OR_RETURN(Texts texts, read_texts(files_));
   return take(std::move(texts), Occasion::kAsked);
 }
@@ -154,7 +167,7 @@ Result<void> TlsNetwork::reload() {
 Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
   ASSIGN_OR_RETURN(auto context, make_context(files_, texts));
   ASSIGN_OR_RETURN(Authorities authorities, Authorities::read(texts.authorities));
-  CertificateFindings findings = examine(texts);
+  CertificateFindings findings = examine(*context, authorities);
   const bool starts = occasion == Occasion::kStart || occasion == Occasion::kStartOfCommand;
   // A fault that the certificate in use has anyway must not keep new revocation lists out.
   const bool is_in_use = texts.certificate == texts_.certificate;
@@ -164,8 +177,10 @@ Result<void> TlsNetwork::take(Texts texts, Occasion occasion) {
     return refuse_certificate(files_, findings.out_of_date);
   if (!starts && !is_in_use && !findings.revoked.empty())
     return refuse_certificate(files_, findings.revoked);
+  if (!starts && findings_.problem().empty() && !findings.fault.empty())
+    return refuse_certificate(files_, findings.fault);
   // Nobody has said that the files are complete.
-  if (occasion == Occasion::kNoticed && findings_.out_of_date.empty() &&
+  if (occasion == Occasion::kNoticed && findings_.problem().empty() &&
       findings.doubts.size() > findings_.doubts.size())
     return refuse_certificate(files_, findings.doubts.front());
   follow({std::move(context), std::make_shared<const Authorities>(std::move(authorities))});
@@ -189,15 +204,30 @@ void TlsNetwork::follow(Credentials credentials) {
   review_peers();
 }
 
-CertificateFindings TlsNetwork::examine(const Texts& texts) const {
-  return examine_certificate(texts.certificate, texts.authorities, host_,
-                             whole_seconds(clock_.wall_us()));
+CertificateFindings TlsNetwork::examine(SSL_CTX& context, const Authorities& authorities) const {
+  return examine_certificate(context, authorities, use_, whole_seconds(clock_.wall_us()));
+}
+
+// Logs only what the new use adds.
+void TlsNetwork::use_for(CertificateUse use) {
+  if (std::exchange(use_, use) == use) return;
+  const CertificateFindings before =
+      std::exchange(findings_, examine(*context_, *peers_->authorities));
+  if (findings_.fault != before.fault && !findings_.fault.empty())
+    log_(LogLevel::kError, fmt::format("{}: {}", files_.certificate, findings_.fault));
+  for (const std::string& doubt : findings_.doubts)
+    if (std::ranges::count(before.doubts, doubt) == 0)
+      log_(LogLevel::kWarning, fmt::format("{}: {}", files_.certificate, doubt));
 }
 
 void TlsNetwork::report(bool of_the_end) {
   if (!findings_.out_of_date.empty())
     log_(LogLevel::kError, fmt::format("{}: {}: peers refuse new connections", files_.certificate,
                                        findings_.out_of_date));
+  // The servers of a mere client may trust other CAs than the client does.
+  if (!findings_.fault.empty())
+    log_(use_.serves ? LogLevel::kError : LogLevel::kWarning,
+         fmt::format("{}: {}", files_.certificate, findings_.fault));
   if (!findings_.revoked.empty())
     log_(LogLevel::kError,
          fmt::format("{}: {}: peers refuse it", files_.certificate, findings_.revoked));
@@ -215,6 +245,7 @@ void TlsNetwork::review_peers() {
 
 kj::Promise<void> TlsNetwork::watch() {
   return clock_.after(kLookPause).then([this] {
+    if (own_addresses) use_for(use_of_server(listen_, own_addresses()));
     if (!is_pipe_or_device(files_.authorities) && !look_at_all_files()) look_at_authorities();
     look_at_dates();
     return watch();
@@ -270,7 +301,7 @@ void TlsNetwork::look_at_dates() {
   const bool due = now_s < examined_s_ || has_passed(examined_s_ + kDayS) ||
                    has_passed(findings_.end_s - kWarningS) || has_passed(findings_.end_s);
   if (!due && findings_.out_of_date.empty()) return;
-  findings_ = examine(texts_);
+  findings_ = examine(*context_, *peers_->authorities);
   if (!due) return;
   examined_s_ = now_s;
   report(true);
@@ -358,15 +389,9 @@ kj::Promise<Accepted> TlsNetwork::greet(kj::Own<kj::AsyncIoStream> stream) {
 }
 
 void TlsNetwork::examine_for(const std::string& address) {
-  const std::string first_host = std::exchange(host_, listening_name(address));
-  const std::vector<std::string> doubts = examine(texts_).doubts;
-  for (const std::string& doubt : doubts)
-    if (std::ranges::count(findings_.doubts, doubt) == 0)
-      log_(LogLevel::kWarning, fmt::format("{}: {}", files_.certificate, doubt));
-  if (first_host.empty())
-    findings_.doubts = doubts;
-  else
-    host_ = first_host;
+  if (!listen_.empty()) return;
+  listen_ = address;
+  use_for(use_of_server(listen_, {}));
 }
 
 kj::Own<Listener> TlsNetwork::serve_port(kj::Own<Listener> plain, LoopMailbox& mailbox,

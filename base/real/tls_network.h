@@ -49,15 +49,20 @@ class TlsNetwork final : public Network {
   enum class User : std::uint8_t { kService, kCommand, kClient };
 
   // Fails with the file's name when one of them cannot be read, is damaged, or the key is not the
-  // certificate's. A certificate that is out of date is only logged: the clock may be wrong, and a
+  // certificate's. A certificate that does not work is only logged: the clock may be wrong, and a
   // new one is taken when it comes.
   static Result<kj::Own<TlsNetwork>> open(Network& network, Clock& clock, TlsFiles files,
                                           std::chrono::milliseconds handshake_max,
                                           const LogSink& log, User user = User::kService);
-  // Looks for errors in the files and opens nothing. A certificate that is out of date is an error.
-  // Returns the warnings that a network would log when it listens at `address`.
-  static Result<std::vector<std::string>> check(const TlsFiles& files, const std::string& address,
+  // Examines the files and opens nothing. Errors: as open().
+  static Result<CertificateFindings> examine_files(const TlsFiles& files, const CertificateUse& use,
+                                                   std::uint64_t wall_us);
+  // The same, but a certificate that does not work is an error. Returns the warnings.
+  static Result<std::vector<std::string>> check(const TlsFiles& files, const CertificateUse& use,
                                                 std::uint64_t wall_us);
+  // Of a process that listens at one address, and that its peers reach at the other addresses.
+  static CertificateUse use_of_server(const std::string& listen,
+                                      const std::vector<std::string>& addresses);
   // Use open(), or call follow() next.
   TlsNetwork(Network& network, Clock& clock, TlsFiles files,
              std::chrono::milliseconds handshake_max, const LogSink& log)
@@ -84,10 +89,12 @@ class TlsNetwork final : public Network {
   // Once, after follow(). `shares`: so many threads share the port's bound on handshakes.
   kj::Own<Listener> serve_port(kj::Own<Listener> plain, LoopMailbox& mailbox,
                                IoThreads::Handshakes manner, unsigned shares);
-  // Logs why a peer that connects to this address may refuse the certificate.
+  // The process listens at this address, so its certificate must work for a server from now on.
   void examine_for(const std::string& address);
+  // The addresses at which the peers reach this process, as far as it knows them. It may be empty.
+  std::function<std::vector<std::string>()> own_addresses;
 
-  // Reads the files again. On failure all stays as it is. A certificate that is out of date is a
+  // Reads the files again. On failure all stays as it is. A certificate that does not work is a
   // failure.
   Result<void> reload();
 
@@ -107,6 +114,7 @@ class TlsNetwork final : public Network {
   std::uint64_t certificate_end_s() const override {
     return static_cast<std::uint64_t>(findings_.end_s);
   }
+  std::string certificate_problem() const override { return findings_.problem(); }
   std::uint64_t certificate_changes() const override { return changes_; }
   // All clients of the process share them. Members and replicas need none.
   DialTurns* dial_turns() override;
@@ -125,7 +133,8 @@ class TlsNetwork final : public Network {
   enum class Occasion : std::uint8_t { kStart, kStartOfCommand, kAsked, kNoticed };
 
   Result<void> take(Texts texts, Occasion occasion);
-  CertificateFindings examine(const Texts& texts) const;
+  CertificateFindings examine(SSL_CTX& context, const Authorities& authorities) const;
+  void use_for(CertificateUse use);
   void report(bool of_the_end);
   kj::Promise<void> watch();
   void review_peers();
@@ -156,7 +165,8 @@ class TlsNetwork final : public Network {
   std::uint64_t unlogged_ = 0;
   std::chrono::nanoseconds logged_at_ = std::chrono::nanoseconds::min();
   Texts texts_;       // those of context_
-  std::string host_;  // where it listens first; empty: nowhere, or not at a name
+  std::string listen_;  // where it listens first; empty: nowhere
+  CertificateUse use_;
   CertificateFindings findings_;
   std::int64_t examined_s_ = 0;  // by the wall clock
   // Changed files that were not taken: their contents, when they were tried, and the reason.

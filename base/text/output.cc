@@ -25,6 +25,7 @@ void StandardOutput::flush() {
   while (!rest.empty() && !closed_) {
     const ssize_t written = ::write(descriptor_, rest.data(), rest.size());
     if (written >= 0) {
+      ++writes_;
       rest.remove_prefix(static_cast<std::size_t>(written));
     } else if (errno != EINTR) {
       closed_ = true;

@@ -1,6 +1,7 @@
 // Destinations for text: standard output or memory.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ class StandardOutput final : public TextSink {
   // True when no more text can be written: a long printout may stop.
   bool closed() const { return closed_; }
   bool is_terminal() const;
+  // How often text has left. Any thread may ask.
+  std::uint64_t writes() const { return writes_; }
   // Writes the text that is still buffered.
   Result<void> finish();
 
@@ -46,6 +49,7 @@ class StandardOutput final : public TextSink {
   std::string buffer_;
   bool closed_ = false;
   int error_ = 0;
+  std::atomic<std::uint64_t> writes_ = 0;
 };
 
 }  // namespace varve

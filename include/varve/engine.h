@@ -136,6 +136,11 @@ struct Options {
   // checkpoint_transactions and checkpoint_log_bytes count only when the log has also outgrown the
   // last image. With false the images of a large state can cost many times as much as its log.
   bool checkpoint_waits_for_growth = true;
+
+  // A silent leader is replaced after this time: 300 ms to 5 minutes. Each new leader gives a
+  // quorum this value. Without nodes it counts as store_lease, unless that is set. 0: as the
+  // journal has it.
+  std::chrono::milliseconds election_timeout{0};
 };
 
 // A transaction that is durable and applied.

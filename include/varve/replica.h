@@ -174,6 +174,11 @@ struct ReplicaOptions {
   // Not set: half of the cores, but at most 8. On up to three cores only the HTTP interface gets a
   // thread. 0 .. 64
   std::optional<std::uint32_t> io_threads{};
+
+  // For a Service that runs its node. When that node has lost its copy of the journal, the service
+  // replaces the member, as `varve journal remove` and `add` would. That needs a majority of the
+  // others. A volume that is only not mounted counts as lost. The service founds no journal.
+  bool rejoin_if_empty = false;
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later

@@ -12,9 +12,6 @@ NodeStatus with_process_facts(NodeStatus status, const TlsNetwork* tls) {
   if (tls == nullptr) return status;
   status.refused_connections += tls->refused();
   status.certificate_end_s = static_cast<std::uint64_t>(tls->findings().end_s);
-  if (!tls->findings().revoked.empty()) status.certificate_problem = tls->findings().revoked;
-  if (!tls->findings().out_of_date.empty())
-    status.certificate_problem = tls->findings().out_of_date;
   return status;
 }
 

@@ -47,6 +47,10 @@ std::vector<HealthFinding> judge_health(const wire::ReplicaHealth& health) {
     findings.push_back({HealthKind::kWritesRefused,
                         "the journal takes no write: " + health.write_problem,
                         "remove that cause; clients must submit their refused writes again"});
+  if (!health.client_problem.empty())
+    findings.push_back(
+        {HealthKind::kNotReached, health.client_problem,
+         "see the firewall, any proxy, and the keys `address` and `writers` of [replica]"});
   // The journal and the images mostly share a disk, so only the worst finding counts.
   for (const HealthKind kind : {HealthKind::kDiskFull, HealthKind::kDiskNearlyFull}) {
     const auto disk = std::ranges::find(health.disks, kind, judge_replica_disk);
@@ -82,8 +86,9 @@ std::string health_in_words(const wire::ReplicaHealth& health) {
 }
 
 const char* word_for(HealthFinding::Kind kind) {
-  return std::array{"writes_refused", "disk_full", "disk_nearly_full", "memory_nearly_full"}.at(
-      static_cast<std::size_t>(kind));
+  return std::array{"writes_refused", "not_reached", "disk_full", "disk_nearly_full",
+                    "memory_nearly_full"}
+      .at(static_cast<std::size_t>(kind));
 }
 
 const char* word_for(wire::ReplicaDisk::Use use) {

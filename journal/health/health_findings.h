@@ -15,9 +15,15 @@ struct ReplicaInfo;
 }
 
 struct HealthFinding {
-  enum class Kind : std::uint8_t { kWritesRefused, kDiskFull, kDiskNearlyFull, kMemoryNearlyFull };
-  static constexpr std::array kKinds{Kind::kWritesRefused, Kind::kDiskFull, Kind::kDiskNearlyFull,
-                                     Kind::kMemoryNearlyFull};
+  enum class Kind : std::uint8_t {
+    kWritesRefused,
+    kNotReached,
+    kDiskFull,
+    kDiskNearlyFull,
+    kMemoryNearlyFull
+  };
+  static constexpr std::array kKinds{Kind::kWritesRefused, Kind::kNotReached, Kind::kDiskFull,
+                                     Kind::kDiskNearlyFull, Kind::kMemoryNearlyFull};
 
   Kind kind = Kind::kWritesRefused;
   std::string text;    // for people, after the replica's name
@@ -25,6 +31,9 @@ struct HealthFinding {
 
   // False: it is only a warning.
   bool is_problem() const { return kind <= Kind::kDiskFull; }
+  // A full disk alone leaves the replica ready, because it may still write, and a load balancer
+  // would take its readers away.
+  bool makes_unready() const { return kind <= Kind::kNotReached; }
 };
 
 // Returns at most one finding of each kind, the worst first. Empty: all is well, or nothing is

@@ -66,6 +66,7 @@ struct HttpHeaderNames {
   kj::HttpHeaderId journal = builder.add("Varve-Journal");
   kj::HttpHeaderId lineage = builder.add("Varve-Lineage");
   kj::HttpHeaderId origin = builder.add("Origin");
+  kj::HttpHeaderId encoding = builder.add("Content-Encoding");
   kj::HttpHeaderId expect = builder.add("Expect");
   kj::Own<kj::HttpHeaderTable> table = builder.build();
 };
@@ -105,6 +106,7 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.journal = field(names.journal);
   head.lineage = field(names.lineage);
   head.has_origin = field(names.origin).has_value();
+  head.is_compressed = field(names.encoding).value_or("identity") != "identity";
   head.awaits_continue = !is_old && field(names.expect);
   const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);
   const auto coding = field(kj::HttpHeaderId::TRANSFER_ENCODING);

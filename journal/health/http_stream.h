@@ -72,6 +72,7 @@ struct HttpHead {
   std::optional<std::string> journal;
   std::optional<std::string> lineage;
   bool has_origin = false;
+  bool is_compressed = false;
   bool awaits_continue = false;
   bool is_last = false;
   std::optional<std::uint64_t> body_bytes;  // nullopt: it comes in chunks

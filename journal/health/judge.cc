@@ -26,16 +26,6 @@ std::optional<std::string> verdict_of_member(const Member& member, const Journal
   return other->verdict;
 }
 
-// The replica cannot start before an operator formats or restores the journal. The operator may
-// wait until this host is ready. A lack of peers is no such case, because this host may be the
-// cause.
-bool waits_for_operator(const OwnReplica& replica, const NodeStatus& node) {
-  if (!replica.waits_for_journal) return false;
-  const auto journal = std::ranges::find(node.journals, replica.journal, &JournalCopyStatus::name);
-  if (journal == node.journals.end()) return node.journals.empty();
-  return objection_to_home(journal->name, journal->configuration).has_value();
-}
-
 std::string one_copy_text(const Redundancy& journal, const Member& alone) {
   const Configuration& configuration = journal.configuration;
   std::string line = fmt::format("ONE COPY: {} {} alone since {}Z (txid {}), and {}", alone.address,
@@ -102,7 +92,8 @@ std::vector<CopyFinding> judge_journal(const JournalCopyStatus& journal,
 
 std::vector<std::string> reasons_not_serving(const NodeStatus& node) {
   std::vector<std::string> reasons = reasons_not_ready(node);
-  if (node.replica && !node.replica->problem.empty() && !waits_for_operator(*node.replica, node))
+  if (const std::string why = share_problem_of(node); !why.empty()) reasons.push_back(why);
+  if (node.replica && !node.replica->problem.empty())
     reasons.push_back("the replica does not serve: " + node.replica->problem);
   if (node.replica && node.replica->found_member_without_copy &&
       std::ranges::count(node.journals, node.replica->journal, &JournalCopyStatus::name) == 0)

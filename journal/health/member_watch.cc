@@ -1,6 +1,7 @@
 #include "journal/health/member_watch.h"
 
 #include "journal/directory_member.h"
+#include "journal/member_addresses.h"
 
 namespace varve {
 
@@ -105,7 +106,9 @@ Task<void> MemberWatch::ask(std::string address, std::string journal, Uuid names
     problem = answers ? "" : answer.error().text();
     const auto* call = answers ? std::get_if<wire::RollCall>(&*answer) : nullptr;
     if (call != nullptr) verdict = call->verdict.value_or("");
-    if (call == nullptr) connection = nullptr;
+    if (call == nullptr ||
+        is_another_node(call->copy.configuration.bytes, address, call->copy.disk))
+      connection = nullptr;
   }
   const auto found = seen_.find(address);
   if (found == seen_.end()) co_return;  // no longer a member

@@ -30,8 +30,10 @@ struct NodeFamily {
 
 constexpr NodeFamily kNodeFamilies[] = {
     {"varve_journal_node_ready", "gauge",
-     "1 when the node takes appends, else 0; /readyz says why not.",
-     [](const NodeStatus& s) -> std::uint64_t { return reasons_not_ready(s).empty() ? 1 : 0; }},
+     "1 when the node takes appends, votes and has caught up, else 0; /readyz says why not.",
+     [](const NodeStatus& s) -> std::uint64_t {
+       return reasons_not_ready(s).empty() && share_problem_of(s).empty() ? 1 : 0;
+     }},
     {"varve_journal_node_draining", "gauge", "1 while the node is being stopped.",
      [](const NodeStatus& s) -> std::uint64_t { return s.draining ? 1 : 0; }},
     {"varve_journal_node_journals", "gauge", "Journals that are open.",

@@ -62,4 +62,19 @@ void PrometheusWriter::sample(const Labels& labels, double value, std::string_vi
   text_ += std::isnan(value) ? std::string(" NaN\n") : fmt::format(" {}\n", value);
 }
 
+void PrometheusWriter::histogram(const Labels& labels, const TimeHistogram& times) {
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i < times.counts.size(); ++i) {
+    const std::string bound =
+        i < TimeHistogram::kBoundsUs.size()
+            ? fmt::format("{}", static_cast<double>(TimeHistogram::kBoundsUs.at(i)) / 1e6)
+            : "+Inf";
+    Labels of_bucket = labels;
+    of_bucket.emplace_back("le", bound);
+    sample(of_bucket, count += times.counts.at(i), "_bucket");
+  }
+  sample(labels, times.sum.count(), "_sum");
+  sample(labels, count, "_count");
+}
+
 }  // namespace varve

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/time_histogram.h"
+
 namespace varve {
 
 class PrometheusWriter {
@@ -18,6 +20,8 @@ class PrometheusWriter {
   // A sample of the family, whose name gets `suffix` (a histogram's _bucket, _sum and _count).
   void sample(const Labels& labels, std::uint64_t value, std::string_view suffix = "");
   void sample(const Labels& labels, double value, std::string_view suffix = "");
+  // All samples of a histogram.
+  void histogram(const Labels& labels, const TimeHistogram& times);
 
   const std::string& text() const { return text_; }
 

@@ -86,6 +86,7 @@ QuorumOptions quorum_options(const Options& o) {
   QuorumOptions options;
   options.writer.segment_bytes = round_up(o.segment_bytes_max, kPageBytes);
   options.writer.roll = roll_policy(o);
+  options.writer.lease = o.election_timeout;
   options.open_patience = o.quorum_patience;
   options.candidacy.patience = o.quorum_patience;
   options.writer.replication.sign_interval = kSignInterval;

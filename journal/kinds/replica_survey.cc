@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/result.h"
+#include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
 #include "journal/heartbeats/heartbeat_board.h"
 #include "journal/kinds/journal_kind.h"
@@ -218,6 +219,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
   Task<Result<std::string>> answer_to(OperatorRequest wish, HeartbeatObject asked,
                                       std::chrono::nanoseconds patience) {
     const auto until = seams_.clock.now() + patience + 6 * asked.lease;
+    // A release before feature version 6 does not say that it has taken an order.
+    bool may_have_it = !wish.order || asked.replica.level < kChecksumLevel;
     while (seams_.clock.now() < until) {
       co_await when_news();
       const auto heard = board_.notes().find(wish.asked);
@@ -226,6 +229,13 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       if (note.wish == wish.id && note.refusal) co_return fail(note.refusal->error());
       if (note.wish == wish.id) co_return note.answer;
       if (!board_.is_there(heard->second)) break;
+      may_have_it = may_have_it || note.replica.readiness.has_order;
+      if (!may_have_it && note.counter >= asked.counter + (3 * kOrderRenewedAfterNotes))
+        co_return fail(
+            ErrorCode::kRefused,
+            fmt::format("{} does not take the order, which it may be unable to read: see "
+                        "its log, and run this as the replicas' user",
+                        asked.replica.name));
       // Renew an order now and then. The replica may be busy with another order for a long time,
       // and afterwards ignores any wish that was written meanwhile.
       if (!wish.order || note.counter < wish.counter + kOrderRenewedAfterNotes) continue;

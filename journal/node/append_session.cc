@@ -24,7 +24,24 @@ AppendSession::AppendSession(Seams seams, JournalCopy& copy, ImageKeeper& images
       questions_(*channel_, "the writer"),
       writer_(std::move(writer)),
       limits_(limits),
-      log_generation_(copy.log_generation()) {}
+      log_generation_(copy.log_generation()) {
+  channel_->on_part = [this] { note_part_of_append(); };
+}
+
+// A large frame on a slow link takes longer than the election timeout. Each end must know meanwhile
+// that the other one lives (protocol R161).
+void AppendSession::note_part_of_append() {
+  constexpr std::chrono::milliseconds kInterval{100};
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  if (!part_told_at_) part_told_at_ = now;
+  if (now - *part_told_at_ < kInterval || writer_.epoch < copy_.fence()) return;
+  part_told_at_ = now;
+  lease_.hear(writer_.epoch);
+  StreamHead head = control_head(StreamKind::kStored, 0);
+  head.epoch = writer_.epoch.value;
+  head.say_receiving();
+  channel_->send(head);
+}
 
 // While a long order is carried out (a pull, or the removal of a long log) the writer hears nothing
 // else from this node.
@@ -67,6 +84,7 @@ Task<Error> AppendSession::receive_all() {
       co_await channel_->when_unsent_below(limits_.unsent_bytes_max);
     auto message = co_await channel_->receive();
     if (!message) co_return message.error();
+    part_told_at_.reset();
     if (writer_.epoch >= copy_.fence()) lease_.hear(writer_.epoch);
     const Result<void> served = serve_all(*message);
     if (store_arrived_now())

@@ -8,6 +8,7 @@
 //          half second.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,7 @@ class AppendSession {
   Task<void> carry_out(std::uint64_t number, wire::Order order);
   Task<StoreAnswer> begin_anew(LogStart start);
   Task<void> say_alive();
+  void note_part_of_append();
   void note_pull(const StoreAnswer& done);
   void answer(std::uint64_t number, const StoreAnswer& answer);
 
@@ -83,6 +85,7 @@ class AppendSession {
   std::vector<Arrived> arrived_;  // the appends of one read
   std::size_t queued_ = 0;        // appends that the copy has, and that are not answered
   std::chrono::nanoseconds gave_way_{0};
+  std::optional<std::chrono::nanoseconds> part_told_at_;  // or when the present message began
   unsigned orders_ = 0;  // under way
   Tasks tasks_;          // destroyed first
 };

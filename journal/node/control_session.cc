@@ -87,11 +87,13 @@ void withhold(wire::Answer& answer, bool is_status) {
 }  // namespace
 
 ControlSession::ControlSession(Seams seams, const Node& node, kj::Own<StreamChannel> channel,
-                               PeerRights rights, std::string peer, std::string journal)
+                               PeerRights rights, const PeerIdentity* identity, std::string peer,
+                               std::string journal)
     : seams_(seams),
       node_(node),
       channel_(kj::mv(channel)),
       rights_(std::move(rights)),
+      identity_(identity),
       peer_(std::move(peer)),
       journal_(std::move(journal)) {}
 
@@ -146,8 +148,16 @@ Task<void> ControlSession::answer_all() {
   }
 }
 
+bool ControlSession::replaces_own_copy(const wire::Request& request) const {
+  const HostedJournal* journal = node_.journals.find(journal_);
+  return rights_.write && identity_ != nullptr &&
+         varve::replaces_own_copy(*identity_, request,
+                                  journal == nullptr ? "" : journal->state().configuration.bytes);
+}
+
 Task<wire::Answer> ControlSession::answer(wire::Request request) {
-  if (auto no = objection(rights_, request)) co_return wire::Answer(*std::move(no));
+  if (auto no = objection(rights_, request); no && !replaces_own_copy(request))
+    co_return wire::Answer(*std::move(no));
   if (std::holds_alternative<wire::StatusRequest>(request)) {
     node_.journals.disk().measure();
     co_await node_.journals.disk().when_done(DiskProbe::kQuickAnswer);
@@ -247,7 +257,9 @@ Task<wire::Answer> ControlSession::roll_call(HostedJournal& journal, wire::Repli
   }
   wire::RollCall call = journal.roll_call();
   call.lacks_image = journal.images().lacks_image() || has_lost_segment(journal.copy());
-  call.verdict = verdict_of(node_.status(request.of_node ? std::string() : journal_));
+  const NodeStatus status = node_.status(request.of_node ? std::string() : journal_);
+  call.verdict = verdict_of(status);
+  call.share_problem = share_problem_of(status);
   co_return wire::Answer(std::move(call));
 }
 

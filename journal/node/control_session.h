@@ -33,15 +33,17 @@ class ControlSession {
     std::function<void()> end_connections;  // see HostedJournals::remove()
   };
 
-  // `journal`: a name, which need not be a journal's yet; empty: the node itself.
+  // `journal`: a name, which need not be a journal's yet; empty: the node itself. `identity` may be
+  // null, and outlives the session.
   ControlSession(Seams seams, const Node& node, kj::Own<StreamChannel> channel, PeerRights rights,
-                 std::string peer, std::string journal);
+                 const PeerIdentity* identity, std::string peer, std::string journal);
   ~ControlSession() noexcept(false);
 
   // Answers the opening, then requests until the connection ends.
   Task<void> run();
 
  private:
+  bool replaces_own_copy(const wire::Request& request) const;
   Task<void> answer_all();
   Task<wire::Answer> answer(wire::Request request);
   Task<wire::Answer> promise(HostedJournal& journal, wire::PromiseRequest request);
@@ -54,6 +56,7 @@ class ControlSession {
   const Node& node_;
   kj::Own<StreamChannel> channel_;
   PeerRights rights_;
+  const PeerIdentity* const identity_;
   std::string peer_;  // for the log
   std::string journal_;
   bool told_nobody_writes_ = false;  // by the last state on this connection

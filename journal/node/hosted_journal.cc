@@ -118,6 +118,7 @@ JournalCopyStatus HostedJournal::status() {
   status.image_problem = images_->problem();
   status.replicas = replicas_.all();
   status.leaders_refusal = leaders_refusal_;
+  status.is_behind = lag_.is_behind(status.end.txid, seams_.clock.now());
   if (reigning == nullptr || !leaders_refusal_.empty())  // no append tells how far behind it is
     for (const wire::ReplicaInfo& replica : status.replicas)
       status.writer_end = std::max(status.writer_end, replica.applied);

@@ -16,6 +16,7 @@
 #include "journal/lease_times.h"
 #include "journal/node/append_session.h"
 #include "journal/node/copy/journal_copy.h"
+#include "journal/node/lag_watch.h"
 #include "journal/node/lease/reign_history.h"
 #include "journal/node/lease/replica_table.h"
 #include "journal/node/lease/writer_lease.h"
@@ -115,6 +116,9 @@ class HostedJournal {
   void ask_for_tries() { ++asked_for_tries_; }
   std::uint64_t asked_for_tries() const { return asked_for_tries_; }
 
+  void hear_of_applied(TxId applied) {
+    lag_.hear(applied, copy_->log()->end().txid, seams_.clock.now());
+  }
   // With the connected writer.
   JournalCopyStatus status();
 
@@ -146,6 +150,7 @@ class HostedJournal {
   unsigned promising_ = 0;                // promises that wait for the disk
   ReignHistory history_;
   std::string leaders_refusal_;  // see JournalCopyStatus
+  LagWatch lag_{seams_.clock.now()};
   std::uint64_t asked_for_tries_ = 0;
   std::uint64_t news_ = 0;
   Signal told_;

@@ -13,6 +13,7 @@
 #include "base/known_addresses.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
+#include "journal/directory_member.h"
 #include "journal/wire/address_file.h"
 
 namespace varve {
@@ -122,7 +123,21 @@ NodeStatus JournalNode::status_of(const std::string& journal) {
   const std::uint64_t end_s = seams_.network.certificate_end_s();
   if (end_s != 0 && end_s <= status.now_wall_us / 1'000'000)
     status.certificate_problem = "the node's certificate has expired";
+  if (std::string why = seams_.network.certificate_problem(); !why.empty())
+    status.certificate_problem = std::move(why);
   return status;
+}
+
+std::vector<std::string> JournalNode::own_addresses() {
+  std::vector<std::string> addresses;
+  for (auto& [name, hosted] : journals_.all()) {
+    const wire::CopyState copy = hosted.copy().state();
+    const Result<Configuration> members = decode_configuration(as_bytes(copy.configuration.bytes));
+    if (!members || gone_to(*members)) continue;
+    for (const Member& member : members->members)
+      if (member.disk == copy.disk && !is_directory(member)) addresses.push_back(member.address);
+  }
+  return addresses;
 }
 
 Task<Result<void>> JournalNode::stop() {

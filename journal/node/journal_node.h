@@ -37,6 +37,8 @@ class JournalNode {
   // Null when no journal of that name is open.
   JournalCopy* copy(const std::string& journal);
   std::vector<std::string> journals() const { return journals_.names(); }
+  // Those under which its journals have it as a member.
+  std::vector<std::string> own_addresses();
   // Journals that are here and cannot be opened, with the reason.
   const std::map<std::string, std::string>& unopened() const { return journals_.unopened(); }
 

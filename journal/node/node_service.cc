@@ -220,7 +220,7 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
     // A journal that is not here can be formatted on this connection.
     const bool may_come = !journal && journal.error().code() == ErrorCode::kNotFound;
     if (journal || may_come) {
-      ControlSession session(seams_, node_, kj::mv(channel), rights, grant->label,
+      ControlSession session(seams_, node_, kj::mv(channel), rights, peer, grant->label,
                              std::move(open->journal));
       co_await session.run();
       co_return;

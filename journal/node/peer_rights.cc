@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <variant>
 
+#include "base/host_port.h"
+#include "editlog/format/control.h"
 #include "journal/wire/copy_removal.h"
 
 namespace varve {
@@ -88,6 +91,27 @@ std::optional<wire::Refusal> objection(const PeerRights& rights, const wire::Req
   if ((rights.write || rights.admin) && std::holds_alternative<wire::BackupsRequest>(request))
     return std::nullopt;
   return refusal_without(rights, std::visit(NeedOf(), request), "");
+}
+
+bool replaces_own_copy(const PeerIdentity& peer, const wire::Request& request,
+                       const std::string& members) {
+  const auto is_own = [&peer](const std::string& address) {
+    return peer.has_name(parse_host_port(address).value_or(HostPort()).host);
+  };
+  // A copy that its own configuration does not name founds no journal.
+  if (const auto* format = std::get_if<wire::FormatRequest>(&request)) {
+    const auto first = decode_configuration(as_bytes(format->start.configuration));
+    return first && !first->members.empty() &&
+           std::ranges::count(first->members, format->disk, &Member::disk) == 0;
+  }
+  const auto* change = std::get_if<wire::ChangeRequest>(&request);
+  if (change == nullptr || change->force) return false;
+  if (const auto* add = std::get_if<wire::AddMember>(&change->change)) return is_own(add->address);
+  const auto* remove = std::get_if<wire::RemoveMember>(&change->change);
+  const auto now = decode_configuration(as_bytes(members));
+  return remove != nullptr && now && std::ranges::any_of(now->members, [&](const Member& member) {
+           return member.disk == remove->disk && is_own(member.address);
+         });
 }
 
 }  // namespace varve

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/network.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -25,5 +26,9 @@ struct PeerRights {
 // Why a peer with these rights may not do this; nullopt: it may.
 std::optional<wire::Refusal> objection(const PeerRights& rights, const wire::Open& open);
 std::optional<wire::Refusal> objection(const PeerRights& rights, const wire::Request& request);
+// True for the steps by which a host replaces its own lost copy (protocol R165). A writer may take
+// them, because it could append such a configuration anyway. `members` is that of the node's copy.
+bool replaces_own_copy(const PeerIdentity& peer, const wire::Request& request,
+                       const std::string& members);
 
 }  // namespace varve

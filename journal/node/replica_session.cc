@@ -66,6 +66,7 @@ Result<void> ReplicaSession::take(const StreamMessage& message) {
   ASSIGN_OR_RETURN(wire::ReplicaInfo replica, wire::decode_replica(message.control()));
   // It gave up its reign, and its hold before that (protocol R45).
   if (replica.released) journal_.release(replica.epoch);
+  journal_.hear_of_applied(replica.applied);
   row_.update(std::move(replica));
   return ok();
 }

@@ -86,6 +86,7 @@ void BallotKeeper::look_at_voters(std::chrono::nanoseconds step) {
     lags_[i].signs.note(step, static_cast<std::uint64_t>(own.heard().count()),
                         static_cast<std::uint64_t>(other.heard().count()));
     lags_[i].frames.note(step, own.acknowledged().txid.value, other.acknowledged().txid.value);
+    if (own.is_receiving()) lags_[i].frames.time = {};
     away[i] = is_away(own, lags_[i]);
   }
   const wire::ArbiterView& view = arbiter_->view();

@@ -25,14 +25,15 @@ constexpr std::chrono::nanoseconds kWriterTryAgeMax = std::chrono::minutes(10);
 
 ElectionLink::ElectionLink(Seams seams, const JournalIdentity& journal, std::string address,
                            ElectionVoice& voice, const ReplicaLinks& links,
-                           std::function<void()> on_news)
+                           std::function<void()> on_news, NodeProbe::IsStranger is_stranger)
     : seams_(seams),
       journal_(journal),
       address_(std::move(address)),
       voice_(voice),
       links_(links),
       on_news_(std::move(on_news)),
-      probe_(seams, journal, address_),
+      is_stranger_(std::move(is_stranger)),
+      probe_(seams, journal, address_, is_stranger_),
       outage_(seams,
               fmt::format("journal {}: the link for elections to {}", journal.name, address_)) {
   tasks_.add(run());
@@ -88,9 +89,21 @@ Task<Error> ElectionLink::connect() {
   kj::Promise<Error> telling = tell_all(*channel_);
   kj::Promise<Error> silence = when_silent();
   kj::Promise<Error> trying = keep_trying();
+  kj::Promise<Error> astray = when_at_stranger();
   co_return co_await receiving.exclusiveJoin(kj::mv(telling))
       .exclusiveJoin(kj::mv(silence))
-      .exclusiveJoin(kj::mv(trying));
+      .exclusiveJoin(kj::mv(trying))
+      .exclusiveJoin(kj::mv(astray));
+}
+
+// Each new connection has the name looked up again. The link listens for a moment first, because
+// this node may tell of a newer configuration in which it is the member (R162).
+Task<Error> ElectionLink::when_at_stranger() {
+  do {
+    while (!is_stranger_(heard_->copy)) co_await heard_news_.wait();
+    co_await seams_.clock.after(kRetryMax);
+  } while (!is_stranger_(heard_->copy));
+  co_return Error(ErrorCode::kIo, address_ + " has another disk than the member");
 }
 
 // It ends only with the link's connection.

@@ -49,7 +49,8 @@ class ElectionLink {
   // `on_news` is called when the member has said something. The journal, the voice and the
   // links outlive this link.
   ElectionLink(Seams seams, const JournalIdentity& journal, std::string address,
-               ElectionVoice& voice, const ReplicaLinks& links, std::function<void()> on_news);
+               ElectionVoice& voice, const ReplicaLinks& links, std::function<void()> on_news,
+               NodeProbe::IsStranger is_stranger);
   ~ElectionLink() noexcept(false) {}
   KJ_DISALLOW_COPY(ElectionLink);
 
@@ -68,6 +69,7 @@ class ElectionLink {
   Task<Error> receive_all(StreamChannel& channel);
   Task<Error> tell_all(StreamChannel& channel);
   Task<Error> when_silent();
+  Task<Error> when_at_stranger();
   Task<Error> keep_trying();
   Task<Result<void>> try_as_writer();
   Result<void> take(StreamChannel& channel, const StreamMessage& message);
@@ -80,6 +82,7 @@ class ElectionLink {
   ElectionVoice& voice_;
   const ReplicaLinks& links_;
   const std::function<void()> on_news_;
+  const NodeProbe::IsStranger is_stranger_;
   NodeProbe probe_;
   std::optional<wire::RollCall> heard_;
   std::chrono::nanoseconds heard_at_{0};

@@ -8,6 +8,7 @@
 
 #include "editlog/format/log_level.h"
 #include "journal/directory_member.h"
+#include "journal/member_addresses.h"
 #include "journal/quorum/arbiter.h"
 #include "journal/quorum/commit_rule.h"
 
@@ -22,10 +23,17 @@ ElectionLinks::ElectionLinks(Seams seams, JournalIdentity journal,
                              std::vector<std::string> addresses, ElectionVoice& voice,
                              std::shared_ptr<Arbiter> arbiter)
     : seams_(seams), journal_(std::move(journal)), voice_(voice), arbiter_(std::move(arbiter)) {
-  for (std::string& address : addresses)
-    links_.push_back(kj::heap<ElectionLink>(seams_, journal_, std::move(address), voice_, *this,
-                                            [this] { on_news(); }));
+  for (const std::string& address : addresses) add_link(address);
   if (arbiter_ != nullptr) tasks_.add(pass_on_arbiter());
+}
+
+void ElectionLinks::add_link(const std::string& address) {
+  const auto is_stranger = [this, address](const wire::CopyState& copy) {
+    return is_another_node(members_, address, copy.disk);
+  };
+  // A new link asks at once how this replica is, which looks at all links.
+  links_.push_back(kj::heap<ElectionLink>(
+      seams_, journal_, address, voice_, *this, [this] { on_news(); }, is_stranger));
 }
 
 Task<void> ElectionLinks::pass_on_arbiter() {
@@ -179,10 +187,7 @@ void ElectionLinks::follow_members() {
   std::erase_if(links_,
                 [&](const auto& link) { return std::ranges::count(wanted, link->address()) == 0; });
   for (const std::string& node : wanted) {
-    if (find(node) != nullptr) continue;
-    // A new link asks at once how this replica is, which looks at all links.
-    links_.push_back(
-        kj::heap<ElectionLink>(seams_, journal_, node, voice_, *this, [this] { on_news(); }));
+    if (find(node) == nullptr) add_link(node);
   }
 }
 

@@ -83,6 +83,7 @@ class ElectionLinks final : public ReplicaLinks {
     std::vector<WriterTry> failed;
   };
 
+  void add_link(const std::string& address);
   Tries tries() const;
   WriterTry try_at(const Member& voter, const ElectionLink& link) const;
   const wire::CopyState* said_just_now(Uuid disk) const;

@@ -81,6 +81,8 @@ class MemberReplication {
   bool unreachable() const { return unreachable_; }
   // Its disk has no room for the next segment.
   bool is_full() const { return progress_.is_full && !unreachable_; }
+  // A large frame is on its way to the member, and its bytes keep arriving.
+  bool is_receiving() const { return connected() && seams_.clock.now() < progress_.receives_until; }
   // Why the member does not keep up, for people; empty when it does.
   const std::string& problem() const { return progress_.problem; }
 

@@ -16,6 +16,8 @@ namespace {
 // A copy that is behind takes five syncs or more for one write, and says nothing meanwhile. With a
 // shorter timeout each connection would end before its first answer (protocol R31).
 constexpr std::chrono::nanoseconds kSilenceWhileCatchingUp = std::chrono::seconds(10);
+// Fewer bytes than these must arrive in time on each link that is fit for a leader.
+constexpr std::uint64_t kLargeBytes = 256U << 10U;
 
 }  // namespace
 
@@ -286,6 +288,8 @@ Result<void> MemberSession::take(const StreamMessage& message) {
 }
 
 Result<void> MemberSession::take_stored(const StreamHead& head) {
+  if (head.says_receiving() && window_.bytes() >= kLargeBytes)
+    progress_.receives_until = seams_.clock.now() + std::max(log_.lease(), kLease) / 2;
   if (!window_.is_valid(head.number) || Epoch{head.epoch} != log_.introduction().epoch) return ok();
   progress_.is_full = head.says_full();
   const LogPosition position = head.position();
@@ -330,6 +334,7 @@ Result<void> MemberSession::take_refusal(const StreamHead& head, const wire::Ref
   note_fence(log_, member_, refusal);
   if (refusal.code == ErrorCode::kFenced) return fail(error(ErrorCode::kFenced, refusal.text));
   if (!window_.is_valid(head.number)) return ok();
+  if (refusal.code == ErrorCode::kNoSpace) progress_.is_full = true;
   if (state_ == State::kOrdered && head.number == ordered_) {
     const bool purged = refusal.code == ErrorCode::kNotFound;
     state_ = purged ? State::kLookingUp : State::kStuck;

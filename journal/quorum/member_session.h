@@ -42,6 +42,8 @@ struct MemberProgress {
   bool relays = false;      // the writer brings the missing frames, and orders no pull
   std::uint64_t failed_relays = 0;  // in a row
   bool is_full = false;             // as its last answer says
+  // Until then the member counts as busy with a large frame whose bytes keep arriving (R161).
+  std::chrono::nanoseconds receives_until{0};
 };
 
 // Tells the writer that its reign is over when this refusal proves it (protocol R14).

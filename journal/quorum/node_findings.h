@@ -35,6 +35,7 @@ struct NodeFinding {
   std::vector<wire::ReplicaInfo> gone{};
   std::optional<std::string> verdict{};
   bool lacks_image = false;
+  std::string share_problem{};
 
   // judge_answers() fills these.
   std::optional<Member> member{};  // in the newest configuration, by address

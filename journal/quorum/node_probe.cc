@@ -18,8 +18,12 @@ constexpr std::chrono::nanoseconds kProbePatience = std::chrono::seconds(2);
 
 }  // namespace
 
-NodeProbe::NodeProbe(Seams seams, const JournalIdentity& journal, std::string address)
-    : seams_(seams), journal_(journal), address_(std::move(address)) {
+NodeProbe::NodeProbe(Seams seams, const JournalIdentity& journal, std::string address,
+                     IsStranger is_stranger)
+    : seams_(seams),
+      journal_(journal),
+      address_(std::move(address)),
+      is_stranger_(std::move(is_stranger)) {
   tasks_.add(run());
 }
 
@@ -76,6 +80,8 @@ Task<bool> NodeProbe::probe() {
   wire::Request request = wire::StateRequest{kProbeBytes};
   const Result<wire::Answer> answer = co_await connection->ask(std::move(request));
   if (!answer) co_return false;
+  if (const auto* state = std::get_if<wire::CopyState>(&*answer); state && is_stranger_(*state))
+    co_return false;
   idle_ = kj::mv(connection);
   co_return true;
 }

@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,8 +28,12 @@ namespace varve {
 
 class NodeProbe {
  public:
+  // True if another node than the member has answered, as after a change of IP addresses (R162).
+  using IsStranger = std::function<bool(const wire::CopyState&)>;
+
   // `journal` must outlive the probe.
-  NodeProbe(Seams seams, const JournalIdentity& journal, std::string address);
+  NodeProbe(Seams seams, const JournalIdentity& journal, std::string address,
+            IsStranger is_stranger);
   ~NodeProbe() noexcept(false) {}
   KJ_DISALLOW_COPY(NodeProbe);
 
@@ -54,6 +59,7 @@ class NodeProbe {
   Seams seams_;
   const JournalIdentity& journal_;
   const std::string address_;
+  const IsStranger is_stranger_;
   kj::Own<NodeConnection> idle_;
   std::deque<std::chrono::nanoseconds> times_;  // oldest first
   std::chrono::nanoseconds answered_in_{0};     // the round trip of the last answered probe

@@ -82,6 +82,19 @@ std::vector<std::string> QuorumMembers::owing(TxId txid) const {
   return addresses;
 }
 
+bool QuorumMembers::is_arriving(TxId txid) const {
+  std::size_t holding = 0;
+  std::size_t receiving = 0;
+  for (const auto& member : members_) {
+    if (counted_role(*member) == MemberRole::kLearner) continue;
+    if (member->acknowledged().txid >= txid)
+      ++holding;
+    else if (member->is_receiving())
+      ++receiving;
+  }
+  return receiving > 0 && holding + receiving >= majority_of(counted_);
+}
+
 TxId QuorumMembers::held_by_majority() const {
   std::vector<Acknowledgement> acknowledgements;
   for (const auto& member : members_)

@@ -71,6 +71,8 @@ class QuorumMembers {
   }
   // The addresses of the members that have not acknowledged `txid`.
   std::vector<std::string> owing(TxId txid) const;
+  // A majority has that txid, or is still receiving a large frame on the way there.
+  bool is_arriving(TxId txid) const;
   // The highest txid at or below `txid` that every member holds.
   TxId held_by_all(TxId txid) const;
   // So many voters are lost for good that the others are no majority.

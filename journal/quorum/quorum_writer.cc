@@ -70,12 +70,28 @@ Task<Result<void>> QuorumWriter::begin() {
   kj::Promise<Result<FramePtr>> started = append_control(FrameKind::kEpochStart, std::move(body));
   auto frame = co_await kj::mv(started);
   if (!frame) co_return fail(frame.error().within(fmt::format("starting epoch {}", epoch().value)));
+  if (options_.lease.count() > 0 && options_.lease != lease() && !options_.is_command)
+    tasks_.add(set_own_lease());
   // A command writes no record that needs the level, and leaves the configuration as it is.
   if (options_.is_command || level_of(configuration()) >= kBaseLevel) co_return ok();
   wire::ChangeRequest raise;
   raise.change = wire::RaiseLevel{kBaseLevel};
   raise.force = true;  // the voters stay the same
   co_return co_await changes_.change(raise);
+}
+
+// The change waits for the leader leases of older terms, and the start of this term must not.
+Task<void> QuorumWriter::set_own_lease() {
+  wire::ChangeRequest request;
+  request.change =
+      wire::SetLease{static_cast<std::uint32_t>(options_.lease / std::chrono::milliseconds(1))};
+  request.force = true;  // the voters stay the same
+  const Result<void> set = co_await changes_.change(request);
+  if (over_) co_return;
+  seams_.log(
+      set ? LogLevel::kInfo : LogLevel::kWarning,
+      fmt::format("journal {}: setting the election timeout of the options, {}: {}", journal_.name,
+                  lease_text(options_.lease), set ? "done" : set.error().text()));
 }
 
 kj::Promise<Result<void>> QuorumWriter::raise_level(std::uint32_t level) {
@@ -282,12 +298,15 @@ Task<void> QuorumWriter::watch() {
             : seams_.clock.after(step);
     co_await kj::mv(look);
     commits_.look(step, pending_.empty() ? TxId{0} : pending_.front().frame->header().last());
+    const bool is_arriving = members_.is_arriving(commits_.awaited());  // R161
+    if (is_arriving) commits_.note_large_frame();
     if (commits_.waited().count() == 0) {
       allowed = patience_under(lease(), options_.commit_patience);
       patience = Patience(seams_.clock, allowed);
     } else {
       help_late_frame();
     }
+    if (is_arriving) patience.renew();
     if (options_.aids != nullptr && !over_) heed_election();
     if (members_.majority_is_lost() && !keeper_.could_go_alone(TxId{0})) {
       end_reign(Error(ErrorCode::kIo,
@@ -320,7 +339,9 @@ void QuorumWriter::heed_election() {
   if (auto why = options_.aids->reason_to_give_way_for_room(epoch(), full))
     return end_reign(*std::move(why));
   const bool is_heard = seams_.clock.since_boot() - members_.heard_by_majority() < lease() / 2;
-  if (options_.aids->must_let_standby_try(epoch(), is_heard)) {
+  // A large frame fills the links, so the probes fail although large packets arrive.
+  const bool is_arriving = members_.is_arriving(commits_.awaited());
+  if (options_.aids->must_let_standby_try(epoch(), is_heard && !is_arriving)) {
     silent_behind_ = committed_.txid;
     if (!std::exchange(said_cut_off_, true))
       seams_.log(LogLevel::kWarning,
@@ -330,7 +351,7 @@ void QuorumWriter::heed_election() {
     return;
   }
   const TxId awaited = commits_.awaited();
-  if (commits_.waited().count() == 0 || keeper_.could_go_alone(awaited) ||
+  if (commits_.waited().count() == 0 || is_arriving || keeper_.could_go_alone(awaited) ||
       !options_.aids->is_cut_off(members_.owing(awaited))) {
     if (std::exchange(silent_behind_, std::nullopt)) members_.wake();
     return;

@@ -95,6 +95,8 @@ class CommitWatch {
     ++span_.frames;
     span_.bytes += frame_bytes;
   }
+  // Bytes of a large frame are arriving, so the span counts as busy.
+  void note_large_frame() { span_.bytes += kBusyBytes; }
   // `oldest`: the end of the oldest frame that is not committed; 0: there is none.
   void look(std::chrono::nanoseconds step, TxId oldest) {
     const bool waits = oldest.value > 0;
@@ -142,6 +144,7 @@ struct QuorumWriterOptions {
   std::uint64_t retained_bytes = 32ull << 20;
   // The reign ends when frames wait and nothing is committed for this long, or for a longer lease.
   std::chrono::nanoseconds commit_patience = std::chrono::seconds(20);
+  std::chrono::milliseconds lease{0};  // that the journal shall have; 0: any
   // Hears of each configuration when it is committed.
   std::function<void(Epoch, const Configuration&)> on_members;
   ElectionAids* aids = nullptr;  // of a replica that elects
@@ -238,6 +241,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   kj::Promise<Result<FramePtr>> enqueue(FrameBuilder&& transactions, FrameKind kind);
   void commit();
   void shrink_window();
+  Task<void> set_own_lease();
   Task<void> watch();
   void help_late_frame();
   void heed_election();

@@ -52,6 +52,8 @@ void note_members(ReplicaFindings& findings) {
     if (node == nullptr) continue;
     if (const std::string why = findings.why_not_counted(member); !why.empty())
       findings.problems.push_back(member.address + " " + why);
+    else if (!node->share_problem.empty())
+      findings.problems.push_back(member.address + " is not ready: " + node->share_problem);
     if (member.role == MemberRole::kLearner) continue;
     ++findings.answering;
     if (node->state->writer_alive.empty()) continue;

@@ -107,6 +107,7 @@ Task<Error> ReplicaWatch::ask_until_it_fails(NodeFinding& node, NodeFinding& nex
     next.gone = std::move(call->gone);
     next.verdict = std::move(call->verdict);
     next.lacks_image = call->lacks_image;
+    next.share_problem = call->share_problem;
     if (!is_for_client() && seams_.clock.now() >= details_due) {
       const Result<void> told = co_await ask_for_more(**connection, next);
       if (!told) co_return told.error();

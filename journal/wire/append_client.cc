@@ -7,6 +7,7 @@
 #include "base/deadline.h"
 #include "base/result.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/stall_guard.h"
 
 namespace varve {
 
@@ -43,8 +44,9 @@ kj::Promise<Result<void>> AppendClient::restart(const LogStart& start) {
 }
 
 kj::Promise<Result<void>> AppendClient::until_stored(LogPosition prev, LogPosition end) {
-  return within(seams_.clock, patience_, kj::Promise<Result<void>>(receive_answer(prev, end)),
-                fmt::format("appending on {}", channel_->peer()));
+  return unless_silent(seams_.clock, *channel_, patience_,
+                       kj::Promise<Result<void>>(receive_answer(prev, end)),
+                       fmt::format("appending on {}", channel_->peer()));
 }
 
 Task<Result<void>> AppendClient::receive_answer(LogPosition prev, LogPosition end) {

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "editlog/format/frame_parser.h"
+#include "journal/wire/stall_guard.h"
 
 namespace varve {
 
@@ -47,7 +48,8 @@ FrameStream::FrameStream(Seams seams, kj::Own<StreamChannel> channel, JournalIde
 Task<Result<std::vector<FramePtr>>> FrameStream::next() {
   kj::Promise<Result<StreamMessage>> receiving = channel_->receive();
   std::string doing = fmt::format("reading frames from {}", channel_->peer());
-  auto received = co_await within(seams_.clock, patience_, kj::mv(receiving), std::move(doing));
+  auto received = co_await unless_silent(seams_.clock, *channel_, patience_, kj::mv(receiving),
+                                         std::move(doing));
   if (!received) co_return fail(received.error());
   const StreamHead& head = received->head;
   if (head.stream_kind() == StreamKind::kRefused) {

@@ -7,6 +7,7 @@
 #include "base/deadline.h"
 #include "base/result.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/stall_guard.h"
 
 namespace varve {
 namespace {
@@ -25,8 +26,9 @@ Task<Result<void>> verdict_on_image(Clock& clock, StreamChannel& channel,
   while (true) {
     kj::Promise<Result<StreamMessage>> receiving = channel.receive();
     std::string doing = fmt::format("bringing an image to {}", channel.peer());
-    CO_ASSIGN_OR_RETURN(const StreamMessage message,
-                        co_await within(clock, patience, kj::mv(receiving), std::move(doing)));
+    CO_ASSIGN_OR_RETURN(
+        const StreamMessage message,
+        co_await unless_silent(clock, channel, patience, kj::mv(receiving), std::move(doing)));
     if (message.head.stream_kind() == StreamKind::kImage) continue;
     CO_ASSIGN_OR_RETURN(const wire::Answer answer, wire::decode_answer(message.control()));
     if (const auto* refused = std::get_if<wire::Refusal>(&answer))

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "fsimage/give_way.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/stall_guard.h"
 #include "journal/wire/wire.h"
 
 namespace varve {
@@ -53,8 +54,9 @@ Task<Result<ImagePiece>> ImageStream::next() {
   while (true) {
     kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
     std::string doing = fmt::format("receiving an image from {}", channel_.peer());
-    CO_ASSIGN_OR_RETURN(StreamMessage message,
-                        co_await within(clock_, patience_, kj::mv(receiving), std::move(doing)));
+    CO_ASSIGN_OR_RETURN(
+        StreamMessage message,
+        co_await unless_silent(clock_, channel_, patience_, kj::mv(receiving), std::move(doing)));
     if (message.head.stream_kind() == StreamKind::kRefused) {
       CO_ASSIGN_OR_RETURN(const wire::Refusal refusal, wire::decode_refusal(message.control()));
       co_return fail(refusal.error().within(channel_.peer()));

@@ -9,7 +9,9 @@
 #include "base/kj_error.h"
 #include "base/known_addresses.h"
 #include "base/result.h"
+#include "journal/member_addresses.h"
 #include "journal/wire/oldest_peer.h"
+#include "journal/wire/stall_guard.h"
 
 namespace varve {
 namespace {
@@ -108,9 +110,9 @@ NodeConnection::NodeConnection(Seams seams, OpenedConnection connection,
       patience_(patience) {}
 
 kj::Promise<Result<wire::Answer>> NodeConnection::ask_for_answer(wire::Request request) {
-  return within(seams_.clock, patience_,
-                kj::Promise<Result<wire::Answer>>(do_ask(std::move(request))),
-                fmt::format("asking {}", channel_->peer()));
+  return unless_silent(seams_.clock, *channel_, patience_,
+                       kj::Promise<Result<wire::Answer>>(do_ask(std::move(request))),
+                       fmt::format("asking {}", channel_->peer()));
 }
 
 kj::Promise<Result<wire::Answer>> NodeConnection::ask(wire::Request request) {
@@ -164,7 +166,7 @@ Task<Result<wire::CopyState>> ask_for_state(Seams seams, std::string address,
     if (auto* told = std::get_if<wire::CopyState>(&answer)) state = std::move(*told);
   }
   if (!state) co_return fail(ErrorCode::kNotFound, fmt::format("{} has no such journal", address));
-  connection = kj::mv(used);
+  if (!is_another_node(state->configuration.bytes, address, state->disk)) connection = kj::mv(used);
   co_return *std::move(state);
 }
 

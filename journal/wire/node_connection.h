@@ -63,7 +63,8 @@ class NodeConnection {
 };
 
 // Asks a node for the state of its copy on `connection`, which it opens first if that is null.
-// After an error `connection` is null.
+// After an error `connection` is null. So it is after the answer of another node than the member at
+// that address, because only a new connection follows a changed name (R162).
 Task<Result<wire::CopyState>> ask_for_state(Seams seams, std::string address,
                                             JournalIdentity journal,
                                             kj::Own<NodeConnection>& connection,

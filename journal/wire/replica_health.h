@@ -27,7 +27,8 @@ struct ReplicaHealth {
   // The limit that the process is nearest to, and what counts against that limit. 0: unknown.
   std::uint64_t memory_bytes = 0;
   std::uint64_t memory_limit_bytes = 0;
-  std::string write_problem{};  // why the journal takes no write; empty: nothing has shown that
+  std::string write_problem{};   // why the journal takes no write; empty: nothing has shown that
+  std::string client_problem{};  // why a client is not served here (protocol R163); the same
 
   bool is_told() const { return *this != ReplicaHealth(); }
   bool operator==(const ReplicaHealth&) const = default;

@@ -37,4 +37,14 @@ Task<Error> when_stalled(Clock& clock, const StreamChannel& channel,
                   fmt::format("{} stopped in the middle of a message", channel.peer()));
 }
 
+Task<void> when_silent_for(Clock& clock, const StreamChannel& channel,
+                           std::chrono::nanoseconds patience) {
+  Patience silence(clock, patience);
+  do {
+    const std::uint64_t received = channel.bytes_received();
+    co_await at_tick_within(clock, silence.step());
+    if (channel.bytes_received() != received) silence.renew();
+  } while (!silence.is_over());
+}
+
 }  // namespace varve

@@ -15,9 +15,10 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kAtOnceBytes = 64u << 10;  // sent without waiting for more in the same turn
-// A payload is read in pieces of at most this, so that bytes_moved() rises on a slow connection
-// too.
-constexpr std::size_t kReadBytesMax = 1u << 20;
+// A read waits for at most this much, and a write has at most that much. So bytes_moved() rises on
+// a slow connection too.
+constexpr std::size_t kReadBytesMax = 16u << 10;
+constexpr std::size_t kWriteBytesMax = 2u << 20;
 constexpr std::byte kZeros[kSectorBytes] = {};
 
 kj::ArrayPtr<const kj::byte> to_kj(Bytes bytes) {
@@ -88,6 +89,8 @@ void StreamChannel::note_input(std::size_t got, std::size_t least) {
   if (got < least)
     end_.emplace(ErrorCode::kClosed, fmt::format("{} closed the connection{}", peer_,
                                                  have() == 0 ? "" : " in the middle of a message"));
+  else if (on_part && !has_message())
+    on_part();
 }
 
 void StreamChannel::note_break(const kj::Exception& error) {
@@ -216,14 +219,35 @@ void StreamChannel::flush() {
   };
   // No coroutine: its frame is too large for the allocator's quick path.
   try {  // as in receive()
-    tasks_.add(stream_->write(kj::arrayPtr(pieces_.data(), pieces_.size()))
-                   .then([this, bytes] { on_written(bytes); }, kj::cp(on_broken)));
+    kj::Promise<void> writing = bytes > kWriteBytesMax
+                                    ? kj::Promise<void>(write_in_steps())
+                                    : stream_->write(kj::arrayPtr(pieces_.data(), pieces_.size()));
+    tasks_.add(writing.then([this, bytes] { on_written(bytes); }, kj::cp(on_broken)));
   } catch (const kj::Exception& error) {
     on_broken(error);
   }
 }
 
+Task<void> StreamChannel::write_in_steps() {
+  std::vector<kj::ArrayPtr<const kj::byte>> step;
+  for (auto piece = pieces_.begin(); piece != pieces_.end();) {
+    step.clear();
+    std::size_t room = kWriteBytesMax;
+    while (room > 0 && piece != pieces_.end()) {
+      const std::size_t size = std::min(piece->size(), room);
+      step.push_back(piece->slice(0, size));
+      room -= size;
+      *piece = piece->slice(size, piece->size());
+      if (piece->size() == 0) ++piece;
+    }
+    kj::Promise<void> writing = stream_->write(kj::arrayPtr(step.data(), step.size()));
+    co_await kj::mv(writing);
+    bytes_in_steps_ += kWriteBytesMax - room;
+  }
+}
+
 void StreamChannel::on_written(std::uint64_t bytes) {
+  bytes_in_steps_ = 0;
   batch_.clear();
   if (broken_) queue_.clear();
   unsent_bytes_ = broken_ ? 0 : unsent_bytes_ - bytes;

@@ -13,6 +13,7 @@
 #include <kj/async-io.h>
 #include <kj/vector.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -63,9 +64,11 @@ class StreamChannel {
   // True when a part of a message has come, and receive() waits for the rest.
   bool is_in_message() const { return receiving_ && (head_ || have() > 0); }
   // Bytes received, and sent bytes that the system has taken, since the beginning.
-  std::uint64_t bytes_moved() const { return bytes_moved_; }
+  std::uint64_t bytes_moved() const { return bytes_moved_ + bytes_in_steps_; }
   // Only these show that the peer lives: the system takes bytes for a dead peer too.
   std::uint64_t bytes_received() const { return bytes_received_; }
+  // Is called when more of a message has come, but not its end. It may be empty.
+  std::function<void()> on_part;
 
   // Queued; what is queued in one turn of the loop goes out with one system call, but a large
   // message at once. `number`, `kind`, `epoch`, the position and so on are the caller's; payload
@@ -113,6 +116,7 @@ class StreamChannel {
   std::size_t have() const { return buffer_.bytes().size(); }
   void enqueue(Outgoing&& outgoing);
   void flush();
+  Task<void> write_in_steps();
   void on_written(std::uint64_t bytes);
   void tell_waiting();
 
@@ -124,6 +128,7 @@ class StreamChannel {
   std::optional<StreamHead> head_;  // of the message whose payload comes next
   std::optional<Error> end_;        // what receive() is about to return
   std::uint64_t bytes_moved_ = 0;
+  std::uint64_t bytes_in_steps_ = 0;  // of batch_, which the system has taken so far
   std::uint64_t bytes_received_ = 0;
   std::vector<Outgoing> queue_;
   std::vector<Outgoing> batch_;  // being written

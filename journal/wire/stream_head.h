@@ -68,6 +68,9 @@ struct StreamHead {
   // versions neither set it nor look at it.
   bool says_full() const { return writer_end != 0; }
   void say_full(bool is_full) { writer_end = is_full ? 1 : 0; }
+  // kStored of number 0 answers nothing. With a txid it says that more of an append has arrived.
+  bool says_receiving() const { return number == 0 && txid != 0; }
+  void say_receiving() { txid = 1; }
   LogPosition position() const { return {TxId{txid}, Epoch{position_epoch}, digest}; }
   void set_position(const LogPosition& p) {
     txid = p.txid.value;

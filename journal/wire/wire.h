@@ -174,6 +174,10 @@ struct Readiness {
   // For people, of the last minute (protocol R107). Empty: nothing has waited.
   std::string wait_cause{};   // where this replica has kept callers waiting
   std::string lease_delay{};  // of the leader: how late leases end, and why
+  // The other replicas whose addresses for clients it has tried (protocol R163).
+  std::vector<Uuid> reached{};
+  std::vector<Uuid> unreached{};
+  bool has_order = false;  // it is carrying out an order of an operator
 
   bool has_expired(std::uint64_t wall_us) const {
     return certificate_end_s != 0 && certificate_end_s <= wall_us / 1'000'000;
@@ -233,6 +237,8 @@ struct RollCall {
   std::optional<std::string> verdict{};
   // No good image reaches the start of its purged log, or a segment after the image is lost.
   bool lacks_image = false;
+  // Why the journal could not rely on this node if another one stopped (R164); empty: it could.
+  std::string share_problem{};
 };
 
 struct OpenControl {};

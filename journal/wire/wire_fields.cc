@@ -236,6 +236,15 @@ std::vector<BackgroundWork> get_background(capnp::List<schema::BackgroundWork>::
   return all;
 }
 
+void put_ids(capnp::List<schema::Id>::Builder out, const std::vector<Uuid>& ids) {
+  for (unsigned i = 0; i < out.size(); ++i) put(out[i], ids[i]);
+}
+std::vector<Uuid> get_ids(capnp::List<schema::Id>::Reader in) {
+  std::vector<Uuid> ids;
+  for (unsigned i = 0; i < in.size() && i < kReplicasMax; ++i) ids.push_back(get(in[i]));
+  return ids;
+}
+
 void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setAsWriter(static_cast<std::uint8_t>(readiness.as_writer));
   auto voters =
@@ -248,6 +257,11 @@ void put_readiness(schema::Readiness::Builder out, const Readiness& readiness) {
   out.setCertificateEndS(readiness.certificate_end_s);
   out.setArbiterTriedUs(readiness.arbiter_tried_us);
   out.setClients(readiness.clients);
+  if (const auto count = static_cast<unsigned>(readiness.reached.size()); count > 0)
+    put_ids(out.initReached(count), readiness.reached);
+  if (const auto count = static_cast<unsigned>(readiness.unreached.size()); count > 0)
+    put_ids(out.initUnreached(count), readiness.unreached);
+  out.setHasOrder(readiness.has_order);
   if (!readiness.wait_cause.empty())
     out.setWaitCause(text_of(readiness.wait_cause.substr(0, kReplicaTextMax)));
   if (!readiness.lease_delay.empty())
@@ -266,6 +280,9 @@ Readiness get_readiness(schema::Readiness::Reader in) {
   readiness.certificate_end_s = in.getCertificateEndS();
   readiness.arbiter_tried_us = in.getArbiterTriedUs();
   readiness.clients = in.getClients();
+  readiness.reached = get_ids(in.getReached());
+  readiness.unreached = get_ids(in.getUnreached());
+  readiness.has_order = in.getHasOrder();
   readiness.wait_cause = get(in.getWaitCause()).substr(0, kReplicaTextMax);
   readiness.lease_delay = get(in.getLeaseDelay()).substr(0, kReplicaProblemMax);
   return readiness;
@@ -285,6 +302,8 @@ void put_health(schema::Health::Builder out, const ReplicaHealth& health) {
   out.setMemoryLimitBytes(health.memory_limit_bytes);
   if (!health.write_problem.empty())
     out.setWriteProblem(text_of(health.write_problem.substr(0, kReplicaProblemMax)));
+  if (!health.client_problem.empty())
+    out.setClientProblem(text_of(health.client_problem.substr(0, kReplicaProblemMax)));
 }
 ReplicaHealth get_health(schema::Health::Reader in) {
   ReplicaHealth health;
@@ -295,6 +314,7 @@ ReplicaHealth get_health(schema::Health::Reader in) {
     health.disks.push_back({use, get(disk.getPath()).substr(0, kReplicaTextMax),
                             disk.getFreeBytes(), disk.getTotalBytes(), disk.getNeededBytes()});
   }
+  health.client_problem = get(in.getClientProblem()).substr(0, kReplicaProblemMax);
   health.memory_bytes = in.getMemoryBytes();
   health.memory_limit_bytes = in.getMemoryLimitBytes();
   health.write_problem = get(in.getWriteProblem()).substr(0, kReplicaProblemMax);
@@ -314,10 +334,11 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   out.setVersion(text_of(replica.version));
   out.setSinceWallUs(replica.since_wall_us);
   out.setProblem(text_of(replica.problem));
-  put(out.initSuccessor(), replica.successor);
+  // An absent id reads as zero. A short report fits into one packet, and passes a wrong MTU (R69).
+  if (!replica.successor.is_nil()) put(out.initSuccessor(), replica.successor);
   out.setReleased(replica.released);
   out.setChecked(replica.checked.txid.value);
-  put(out.initCheckedState(), replica.checked.state);
+  if (replica.checked.state != Digest()) put(out.initCheckedState(), replica.checked.state);
   out.setMadeAnew(replica.checked.made_anew);
   out.setBeingChecked(replica.checked.pending.value);
   out.setLevel(replica.level);
@@ -410,6 +431,7 @@ void put(schema::RollCall::Builder out, const RollCall& call) {
   put_all(out.initGone(count_of(call.gone)), call.gone);
   out.setTryNumber(call.try_number);
   out.setLacksImage(call.lacks_image);
+  if (!call.share_problem.empty()) out.setShareProblem(text_of(call.share_problem));
   if (call.verdict) out.setVerdict(text_of(call.verdict->substr(0, kReplicaProblemMax)));
 }
 RollCall get(schema::RollCall::Reader in) {
@@ -419,6 +441,7 @@ RollCall get(schema::RollCall::Reader in) {
   call.gone = get_all(in.getGone());
   call.try_number = in.getTryNumber();
   call.lacks_image = in.getLacksImage();
+  call.share_problem = get(in.getShareProblem()).substr(0, kReplicaProblemMax);
   if (in.hasVerdict()) call.verdict = get(in.getVerdict()).substr(0, kReplicaProblemMax);
   return call;
 }

@@ -161,6 +161,10 @@ class LoopNode final : public HostedNode {
     };
     CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams, std::move(options)));
     port_ = node_->port();
+    if (TlsNetwork* tls = loop_->tls())
+      tls->own_addresses = [this] {
+        return node_.get() == nullptr ? std::vector<std::string>() : node_->own_addresses();
+      };
     co_return open_pages();
   }
   Result<void> open_pages() {

@@ -85,6 +85,7 @@ Result<std::unique_ptr<LoopReplica>> LoopReplica::start_with(Options options, Re
                                                              const std::stop_token& cancel) {
   if (options.writer_name.empty()) options.writer_name = roles.name;
   TRY(check_options(options));
+  if (options.store_lease.count() == 0) options.store_lease = options.election_timeout;
   TRY(place_in_memory(options));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));
   TRY(check_replica_options(options, roles, url));
@@ -134,7 +135,7 @@ Task<Result<void>> LoopReplica::open_replica(std::string image_path, JournalUrl 
       [this] {
         return has_core() && !replica_->changes().is_closed() ? &replica_->changes() : nullptr;
       });
-  const unsigned io_count = roles_.io_threads.value_or(io_threads_for(usable_cores()));
+  const unsigned io_count = roles_.io_threads.value_or(io_threads_for(usable_resources().cores));
   // Also on a small machine: the JSON of a crowd would delay each commit, and the leader lease.
   const bool adds_one_for_http = io_count == 0 && !roles_.io_threads && host_.http != nullptr;
   if (!roles_.listen.empty() || host_.http != nullptr)
@@ -176,6 +177,8 @@ Task<Result<void>> LoopReplica::open_replica(std::string image_path, JournalUrl 
   name_ = std::move(started.name);
   address_ = std::move(started.address);
   port_ = started.port;
+  if (TlsNetwork* tls = loop_->tls(); tls != nullptr && port_ != 0)
+    tls->own_addresses = [address = address_] { return std::vector{address}; };
   kj::Own<ServingReplica> replica = started.replica.attach(kj::mv(threads), kj::mv(call_threads));
   if (host_.is_engine) CO_TRY(co_await replica->core().lead());
   replica_ = kj::mv(replica);

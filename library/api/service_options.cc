@@ -71,7 +71,7 @@ Result<ServiceOptions> ServiceOptions::read(const std::string& file) {
         ErrorCode::kInvalidArgument,
         fmt::format("{}: {} (not set): expected {}, found none", printable(file), key, expected));
   };
-  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_config_file(file));
+  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_settings(file));
   ASSIGN_OR_RETURN(AllOptions config, config_of(settings));
   const Setting* address = setting_of(settings, "journal");
   if (address == nullptr) return lacks("journal", "the address of the journal");
@@ -102,7 +102,7 @@ ServiceNames ServiceNames::of(const ServiceOptions& options) {
 }
 
 Result<ServiceNames> ServiceNames::read(const std::string& file) {
-  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_config_file(file));
+  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_settings(file));
   ASSIGN_OR_RETURN(const AllOptions config, config_of(settings));
   if (!config.uses_tls())
     return fail(ErrorCode::kInvalidArgument, printable(file) + " names no certificate");

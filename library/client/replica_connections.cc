@@ -317,6 +317,17 @@ bool ReplicaConnections::may_be_balancer(const Line& line) const {
   return line.listed.size() > 1 || (line.given && line.listed.empty());
 }
 
+// A live replica of the journal claims this address, and a process that belongs elsewhere has
+// answered. Only a new connection follows the changed name (R162).
+bool ReplicaConnections::is_astray(const Line& line) const {
+  if (!line.standing || line.is_self || line.listed.empty()) return false;
+  const auto lists_it = [&line](const Line& one) {
+    return std::ranges::count(one.listed, line.standing->replica) > 0;
+  };
+  if (lists_it(line) || !knowledge().has_directory) return false;
+  return !is_of_journal(line) || std::ranges::any_of(lines_, lists_it);
+}
+
 // Behind a balancer, only a new connection leads to another replica (U17).
 bool ReplicaConnections::needs_another_replica(const Line& line) {
   if (!may_be_balancer(line)) return false;
@@ -505,6 +516,8 @@ Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
     co_await seams_.clock.after(kSilenceStep);
     if (needs_another_replica(line))
       co_return fail(ErrorCode::kNotActive, line.address + " has led to a standby");
+    if (is_astray(line))
+      co_return fail(ErrorCode::kIo, line.address + " has led to another replica");
     const bool has_heard = line.channel->bytes_received() != received;
     const bool took_queries = line.silent_for < kSilenceMaxForQueries;
     const bool was_on_time = line.silent_for < kHeartbeatIsLate;

@@ -186,6 +186,7 @@ class ReplicaConnections {
   }
 
   bool may_be_balancer(const Line& line) const;
+  bool is_astray(const Line& line) const;
   bool needs_another_replica(const Line& line);
   Task<void> keep(Line& line);
   Task<Error> connect_with_either_greeting(Line& line);

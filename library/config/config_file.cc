@@ -1,8 +1,11 @@
 #include "library/config/config_file.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
+#include <sstream>
 
 #include "base/result.h"
 #include "base/text/nearest_word.h"
@@ -54,6 +57,29 @@ Error unknown(const std::string& path, const TomlEntry& found) {
                       near_section ? "the section [" + near + "]" : near)};
 }
 
+constexpr std::string_view kVariablePrefix = "VARVE_CONFIG_";
+
+std::string variable_of(const OptionRow& option) {
+  std::string name = std::string(kVariablePrefix) + option.key;
+  for (char& c : name) c = c == '.' ? '_' : static_cast<char>(std::toupper(c));
+  return name;
+}
+
+Result<Setting> setting_of_variable(const std::string& name, const std::string& text) {
+  std::vector<std::string> known;
+  for (const OptionRow& option : option_table()) {
+    if (option.key.empty() || known.emplace_back(variable_of(option)) != name) continue;
+    if (option.kind != OptionRow::Kind::kList) return Setting{&option, option.parse(text), name};
+    std::vector<std::string> entries;
+    std::istringstream list(text);
+    for (std::string entry; std::getline(list >> std::ws, entry, ',');) entries.push_back(entry);
+    return Setting{&option, std::move(entries), name};
+  }
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("unknown variable {} in the environment; the nearest known is {}",
+                          varve::quoted(name), nearest_word(name, known)));
+}
+
 }  // namespace
 
 Result<std::vector<Setting>> parse_config(const std::string& text, const std::string& path) {
@@ -84,6 +110,28 @@ Result<std::string> read_config_text(const std::string& path) {
 Result<std::vector<Setting>> read_config_file(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string text, read_config_text(path));
   return parse_config(text, path);
+}
+
+std::vector<std::string> environment_of_process() {
+  std::vector<std::string> entries;
+  for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry)
+    entries.emplace_back(*entry);
+  return entries;
+}
+
+Result<std::vector<Setting>> read_settings(const std::string& path,
+                                           const std::vector<std::string>& environment) {
+  std::vector<Setting> settings;
+  if (!path.empty()) {
+    ASSIGN_OR_RETURN(settings, read_config_file(path));
+  }
+  for (const std::string& entry : environment) {
+    if (!entry.starts_with(kVariablePrefix)) continue;
+    const std::size_t equals = entry.find('=');
+    ASSIGN_OR_RETURN(settings.emplace_back(),
+                     setting_of_variable(entry.substr(0, equals), entry.substr(equals + 1)));
+  }
+  return settings;
 }
 
 }  // namespace varve

@@ -18,17 +18,14 @@ class Rules {
     TRY(check_directory());
     TRY(check_certificate());
     TRY(check_names());
-    TRY(check_listener("listen", config_.node.listen, config_.uses_tls()));
-    return check_listener("http", config_.node.http, false);
+    return check_listener("listen", config_.node.listen);
   }
 
   Result<void> check_service(bool has_node) const {
     if (has_node) TRY(check());
     TRY(check_certificate());
-    TRY(check_listener("replica.api", config_.service.api, config_.uses_tls()));
-    TRY(check_listener("replica.listen", config_.replica.listen, config_.uses_tls()));
-    TRY(check_listener(setting_of(settings_, "replica.http") == nullptr ? "http" : "replica.http",
-                       config_.service.http, false));
+    TRY(check_listener("replica.api", config_.service.api));
+    TRY(check_listener("replica.listen", config_.replica.listen));
     const bool named = !config_.replica.writers.empty() || !config_.replica.readers.empty();
     if (named && !config_.uses_tls())
       return refuse("tls.certificate",
@@ -79,18 +76,16 @@ class Rules {
                   "expected a name here, in tls.readers or in tls.admins; without any name no peer "
                   "could connect");
   }
-  Result<void> check_listener(std::string_view name, const std::string& address,
-                              bool secured) const {
-    if (address.empty() || secured || config_.node.allow_insecure ||
+  Result<void> check_listener(std::string_view name, const std::string& address) const {
+    if (address.empty() || config_.uses_tls() || config_.node.allow_insecure ||
         parse_host_port(address)->is_loopback())
       return ok();
     return refuse(
-        name,
-        fmt::format(
-            "expected a loopback address, because this address is served without TLS; found "
-            "{}; {}or permit it with tls.allow_insecure = true",
-            address,
-            name.ends_with("listen") ? "set tls.certificate, tls.key and tls.authorities, " : ""));
+        name, fmt::format(
+                  "expected a loopback address, because this address is served without TLS; found "
+                  "{}; set tls.certificate, tls.key and tls.authorities, or permit it with "
+                  "tls.allow_insecure = true",
+                  address));
   }
 
   const AllOptions& config_;

@@ -154,7 +154,8 @@ std::vector<OptionRow> make_option_table() {
        "Timeout of a TLS handshake.", {.key = "tls.handshake_ms"}},
       {{FIELD(node.allow_insecure), FIELD(replica.allow_insecure)}, kTrueOrFalse,
        "Permits serving other machines and other users without TLS, which is refused otherwise. "
-       "The pages never use TLS.", {.key = "tls.allow_insecure"}},
+       "The pages need no such permission.",
+       {.key = "tls.allow_insecure"}},
 
       // A replica's journal.
       {{FIELD(engine.journal), FIELD(client.journal)}, kPlace,
@@ -171,6 +172,9 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.format_if_empty)}, kTrueOrFalse,
        "The start formats a quorum whose nodes all answer and are empty, if this replica has never "
        "used a journal. With TLS the host must be in tls.admins."},
+      {{FIELD(replica.rejoin_if_empty)}, kTrueOrFalse,
+       "A service whose node has lost its copy makes that node a member again, while the others "
+       "have a majority. It founds no journal."},
       {{FIELD(replica.start_patience)}, time_range(),
        "The start waits this long for the journal, also for its format, move or restore. 0 means "
        "one attempt. Not set in a file: for ever."},
@@ -190,15 +194,20 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.priority)}, {"number"},
        "When several replicas could lead, the one with the highest number starts the election.",
        {.yarn_key = "priority"}},
+      {{FIELD(engine.election_timeout)}, {.min = 300, .max = 300'000, .or_zero = true},
+       "A silent leader is replaced after this time. Each new leader gives a quorum this value; a "
+       "store gets it when the start makes the journal. 0: as the journal has it."},
       {{FIELD(engine.store_lease)}, {.min = 300, .max = 300'000, .or_zero = true},
-       "Election timeout of a journal without nodes; 0: the default of its kind.",
+       "Election timeout of a journal without nodes only. 0: election_timeout, or else the default "
+       "of its kind.",
        {.yarn_key = "lease-ms"}},
 
       // Submissions and queries.
       {{FIELD(replica.listen)}, kAddressOrEmpty,
        "Address to which clients and the other replicas connect; port 0: any."},
       {{FIELD(replica.address)}, kAddress,
-       "Where the others reach replica.listen. With TLS it has the certificate's name."},
+       "Where the others reach replica.listen. With TLS it has the certificate's name. Not set: "
+       "the host of listen, or else this host's name as the journal's address has it."},
       {{FIELD(service.api)}, kAddressOrEmpty,
        "Address of the HTTP interface for clients. Empty: there is none."},
       {{FIELD(service.http)}, kAddressOrEmpty,

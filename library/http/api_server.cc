@@ -267,6 +267,9 @@ class ApiServer::OnThread final : public IoPort::Part {
     // A browser names the page in each POST, and would show the operator's certificate for it.
     if (head.has_origin)
       return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
+    if (head.is_compressed)
+      return api_error(
+          {ErrorCode::kInvalidArgument, "Content-Encoding: send the body uncompressed"});
     if (const Result<void> same = current_journal().check(head.journal, head.lineage); !same)
       return other_journal(same.error(), is_numbered);
     if (is_document && (peer.rights().read || peer.rights().write))

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -166,12 +167,19 @@ void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string
   put("refused_connections", counts.refused_connections,
       "Connections at replica.listen that failed in the handshake, came from a refused user, or "
       "found no room.");
+  const auto times = [&out](const std::string& name, const TimeHistogram& of,
+                            std::string_view help) {
+    out.family("varve_replica_" + name + "_seconds", "histogram", help);
+    out.histogram({}, of);
+  };
+  times("submit", counts.submit_times, "Time from a write's arrival at the leader to its answer.");
+  times("query", counts.query_times, "Time from a query's arrival to its answer.");
+  times("call", counts.call_times, "Time from a call's arrival at the leader to its answer.");
+  times("apply", counts.apply_times, "Duration of one apply() after the replica's start.");
   const std::scoped_lock lock(mutex_);
   request_metrics_ = out.text() + more;
 }
 
-// A full disk alone leaves the replica ready, because it may still write, and a load balancer would
-// take its readers away.
 void ReplicaMirror::note_health(const std::string& journal, const std::string& replica,
                                 const wire::ReplicaHealth& health) {
   const std::vector<HealthFinding> findings = judge_health(health);
@@ -179,9 +187,8 @@ void ReplicaMirror::note_health(const std::string& journal, const std::string& r
   write_health(out, "varve_replica_", {{journal, replica, health, findings}});
   const std::scoped_lock lock(mutex_);
   health_metrics_ = out.text();
-  refusal_of_writes_.clear();
-  for (const HealthFinding& finding : findings)
-    if (finding.kind == HealthFinding::Kind::kWritesRefused) refusal_of_writes_ = finding.text;
+  const auto worst = std::ranges::find_if(findings, &HealthFinding::makes_unready);
+  health_problem_ = worst == findings.end() ? "" : worst->text;
 }
 
 OwnReplica ReplicaMirror::look(Time at) const {
@@ -193,7 +200,6 @@ OwnReplica ReplicaMirror::look(Time at) const {
     own.problem = load_progress_.empty() ? "it waits for the journal" : load_progress_;
     if (applying.value != 0)
       own.problem = fmt::format("its start applies transaction {}", applying.value);
-    own.waits_for_journal = load_progress_.empty() && at - began_ >= kHangTime;
   } else if (at - status_at_ >= kHangTime + seconds(1)) {
     own.problem = fmt::format("it has not answered for {} s: {}", (at - status_at_) / seconds(1),
                               applying.value == 0
@@ -203,8 +209,8 @@ OwnReplica ReplicaMirror::look(Time at) const {
     own.problem = status_->failure;
   } else if (status_->role == Status::Role::kClosed) {
     own.problem = "it is closed";
-  } else if (!refusal_of_writes_.empty()) {
-    own.problem = refusal_of_writes_;
+  } else if (!health_problem_.empty()) {
+    own.problem = health_problem_;
   } else if (!has_caught_up_ || status_->behind.time >= kHangTime) {
     own.problem =
         fmt::format("it catches up, and lacks {} transaction{} that it knows of",
@@ -215,7 +221,8 @@ OwnReplica ReplicaMirror::look(Time at) const {
 
 std::string ReplicaMirror::metrics() const {
   PrometheusWriter out;
-  out.family("varve_replica_ready", "gauge", "1 while this replica leads, or follows closely.");
+  out.family("varve_replica_ready", "gauge",
+             "1 while this replica serves clients; /readyz says why not.");
   out.sample({}, std::uint64_t{look().problem.empty()});
   const std::scoped_lock lock(mutex_);
   return out.text() + (status_ ? replica_metrics(*status_, now() - status_at_) : "") +

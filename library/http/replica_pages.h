@@ -29,8 +29,6 @@ class ReplicaMirror {
   using Time = std::chrono::steady_clock::time_point;
   static Time now() { return std::chrono::steady_clock::now(); }
 
-  explicit ReplicaMirror(Time began = now()) : began_(began) {}
-
   // `applying` gives the transaction that is in apply(), or 0. Call it before all others.
   void watch_applies(std::function<TxId()> applying) { applying_ = std::move(applying); }
   // Records the progress of the load, before the replica has started.
@@ -48,7 +46,6 @@ class ReplicaMirror {
   std::string metrics() const;
 
  private:
-  const Time began_;
   std::function<TxId()> applying_ = [] { return TxId(); };
   mutable std::mutex mutex_;
   std::string load_progress_;  // this and all below: under mutex_
@@ -56,7 +53,7 @@ class ReplicaMirror {
   Time status_at_;
   std::string request_metrics_;
   std::string health_metrics_;
-  std::string refusal_of_writes_;
+  std::string health_problem_;
   bool has_caught_up_ = false;  // at least once since the replica started
 };
 

@@ -13,25 +13,29 @@ namespace {
 // After a failure such as a lack of descriptors, so that the loop does not spin.
 constexpr std::chrono::milliseconds kFailedAcceptPause{10};
 constexpr std::chrono::milliseconds kLastAnswersPause{1};
+// Each connection on its way to a thread has a descriptor that no other bound counts. So a crowd
+// waits in the listen queue while each thread has this many.
+constexpr unsigned kArrivingMax = 16;
+constexpr std::chrono::milliseconds kArrivingPause{1};
 
 }  // namespace
 
 // The connections that the loop has given to one thread.
 class IoPort::Arrivals final : public Listener {
  public:
-  void add(Accepted accepted) {
-    waiting_.push_back(kj::mv(accepted));
+  void add(Accepted accepted, std::shared_ptr<const void> counted) {
+    waiting_.emplace_back(kj::mv(accepted), std::move(counted));
     added_.raise();
   }
   kj::Promise<Accepted> accept() override {
     if (waiting_.empty()) return added_.wait().then([this] { return accept(); });
     KJ_DEFER(waiting_.pop_front());
-    return kj::mv(waiting_.front());
+    return kj::mv(waiting_.front().first);
   }
   unsigned port() const override { return 0; }
 
  private:
-  std::deque<Accepted> waiting_;
+  std::deque<std::pair<Accepted, std::shared_ptr<const void>>> waiting_;
   Signal added_;
 };
 
@@ -47,9 +51,12 @@ struct IoPort::Thread {
     of_all = nullptr;
   }
 
+  bool is_swamped() const { return arriving.use_count() > kArrivingMax; }
+
   const std::shared_ptr<IoLink> link;
   // Each connection holds a copy from its accept on, so the use count is the thread's load.
   const std::shared_ptr<const void> connections = std::make_shared<char>();
+  const std::shared_ptr<const void> arriving = std::make_shared<char>();  // the same
   std::uint64_t answered = 0;  // the loop's: the last question of when_all_have_heard()
 
   // The thread's own.
@@ -83,8 +90,9 @@ Task<void> IoPort::begin_dealing() {
   co_await when_all_have_heard();
   Thread& dealer = *all_.at(options_.accepting_thread);
   dealer.link->to_thread([this, &dealer] {
-    dealer.tasks->add(accept_all(*dealer.of_all, dealer.link->clock(),
-                                 [this](Accepted accepted) { deal(kj::mv(accepted)); }));
+    dealer.tasks->add(accept_all(
+        *dealer.of_all, dealer.link->clock(), [this](Accepted accepted) { deal(kj::mv(accepted)); },
+        true));
   });
 }
 
@@ -110,9 +118,13 @@ void IoPort::open(Thread& thread, kj::Own<Listener> plain) {
   if (options_.measures_load) thread.tasks->add(options_.load.watch(clock, *thread.listener));
 }
 
-Task<void> IoPort::accept_all(Listener& listener, Clock& clock,
-                              std::function<void(Accepted)> take) {
+Task<void> IoPort::accept_all(Listener& listener, Clock& clock, std::function<void(Accepted)> take,
+                              bool deals) {
+  const auto is_swamped = [](const auto& thread) { return thread->is_swamped(); };
   while (true) {
+    while (deals &&
+           (all_.front()->is_swamped() || std::all_of(all_.begin() + 1, all_.end(), is_swamped)))
+      co_await clock.after(kArrivingPause);
     kj::Promise<void> taking =
         listener.accept().then([&take](Accepted&& accepted) { take(kj::mv(accepted)); });
     kj::Promise<void> ended = taking.catch_([this, &clock](kj::Exception&& cause) {
@@ -128,15 +140,19 @@ void IoPort::deal(Accepted accepted) {
   const auto load_of = [](const std::unique_ptr<Thread>& thread) {
     return static_cast<unsigned>(thread->connections.use_count() - 1);
   };
+  const auto rank_of = [&load_of](const std::unique_ptr<Thread>& thread) {
+    return std::pair(thread->is_swamped(), load_of(thread));
+  };
   const bool stays = !options_.is_http && load_of(all_.front()) < threads_.connections_of_loop();
   Thread& thread =
-      stays ? *all_.front() : **std::ranges::min_element(all_.begin() + 1, all_.end(), {}, load_of);
+      stays ? *all_.front() : **std::ranges::min_element(all_.begin() + 1, all_.end(), {}, rank_of);
   thread.link->post_to_thread([&thread, link = thread.link, counted = thread.connections,
+                               arriving = thread.arriving,
                                arrive = threads_.move_to(thread.link->thread(), kj::mv(accepted))] {
     if (link->is_closed_at_thread()) return;  // the port may be gone
     Accepted arrived = arrive();
     arrived.stream = arrived.stream.attach(kj::cp(counted));
-    if (thread.arrivals != nullptr) thread.arrivals->add(kj::mv(arrived));
+    if (thread.arrivals != nullptr) thread.arrivals->add(kj::mv(arrived), arriving);
   });
 }
 

@@ -66,7 +66,8 @@ class IoPort {
   struct Thread;
 
   void open(Thread& thread, kj::Own<Listener> plain);
-  Task<void> accept_all(Listener& listener, Clock& clock, std::function<void(Accepted)> take);
+  Task<void> accept_all(Listener& listener, Clock& clock, std::function<void(Accepted)> take,
+                        bool deals = false);
   Task<void> begin_dealing();
   void deal(Accepted accepted);
   void tell_parts(const std::function<void(Part&)>& work);

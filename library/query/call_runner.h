@@ -38,6 +38,7 @@ class CallRunner {
 
   void ask(std::vector<Query> calls);
   QueryRunner& runner() { return runner_; }
+  const QueryRunner& runner() const { return runner_; }
   // How long running calls wait for Varve (R107). `writes` is the leader's queue, and `applied` its
   // last txid. To be called at each look at the leases.
   CallLoad waits_within(const SubmitQueue& writes, TxId applied);

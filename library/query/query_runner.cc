@@ -269,6 +269,7 @@ void QueryRunner::tell(Group& group, std::size_t index, Result<Answer> answer) {
   --group.unanswered;
   if (!answer && answer.error().code() == ErrorCode::kBusy) ++turned_away_;
   --unanswered_;
+  times_.add(clock_.now() - group.since);
   std::exchange(group.queries[index].done, nullptr)(std::move(answer));
 }
 

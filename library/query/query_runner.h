@@ -23,6 +23,7 @@
 #include "base/signal.h"
 #include "base/task.h"
 #include "base/tasks.h"
+#include "base/time_histogram.h"
 #include "base/workers.h"
 #include "library/query/answer_room.h"
 #include "library/query/query_inbox.h"
@@ -70,6 +71,7 @@ class QueryRunner {
   // After close(): resolves when no worker runs the program any more.
   Task<void> drain();
   CallLoad load() const;
+  const TimeHistogram& times() const { return times_; }
 
  private:
   struct Work;
@@ -94,6 +96,7 @@ class QueryRunner {
   std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;
   std::uint64_t turned_away_ = 0;
+  TimeHistogram times_;
   Groups groups_;
   // While a group waits for the journal, new Latest queries join the next one, if there is one.
   std::size_t asking_ = 0;

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
 #include "journal/admin/quorum_survey.h"
+#include "journal/admin/rejoin.h"
 #include "journal/directory_member.h"
 #include "journal/kinds/format_advice.h"
 #include "journal/kinds/journal_kind.h"
@@ -123,6 +124,30 @@ Task<void> look_for_member_without_copy(Seams seams, const ReplicaParts& parts) 
     parts.host.on_member_without_copy();
 }
 
+// Precondition: `listen` is host:port.
+std::string address_of_listener(const ReplicaParts& parts, unsigned port) {
+  const std::string& listen = parts.roles.listen;
+  if (!parse_host_port(listen).value_or(HostPort()).is_any())
+    return fmt::format("{}:{}", listen.substr(0, listen.rfind(':')), port);
+  // The others know this host by its name in the journal's address, and so does its certificate.
+  const std::string node = own_address_among(parts.url.hosts, host_name());
+  return fmt::format("{}:{}", node.empty() ? host_name() : node.substr(0, node.rfind(':')), port);
+}
+
+Result<std::string> address_of_own_node(const ReplicaParts& parts) {
+  if (!parts.host.has_node || !kind_of(parts.url).traits().has_nodes)
+    return bad_option("rejoin_if_empty is set, and this process runs no node of a quorum");
+  const std::string name = parts.roles.name.empty() ? host_name() : parts.roles.name;
+  for (const std::string& one : {name, host_name()})
+    if (std::string address = own_address_among(parts.url.hosts, one); !address.empty())
+      return address;
+  return bad_option(
+      fmt::format("rejoin_if_empty is set, and the journal's address has no single node of the "
+                  "name {}; set the "
+                  "key name to this host's name in that address",
+                  name));
+}
+
 }  // namespace
 
 Result<void> check_replica_options(const Options& options, const ReplicaOptions& roles,
@@ -132,6 +157,10 @@ Result<void> check_replica_options(const Options& options, const ReplicaOptions&
   if (roles.listen.empty()) used.replica.connections_max = ReplicaOptions().connections_max;
   if (!roles.forward) used.replica.forward_patience = ReplicaOptions().forward_patience;
   TRY(check_ranges(used));
+  if (roles.rejoin_if_empty && roles.format_if_empty)
+    return bad_option(
+        "rejoin_if_empty excludes format_if_empty, which would found a new journal after the loss "
+        "of all volumes");
   if (!roles.listen.empty()) TRY(check_listen(options, roles));
   if (!roles.forward) return ok();
   if (roles.listen.empty())
@@ -156,12 +185,6 @@ ServingOptions serving_options(const Options& options, const ReplicaOptions& rol
           .patience = roles.forward ? roles.forward_patience : std::chrono::milliseconds(0),
           .replicas = roles.replicas,
           .queries = {roles.queries_max, roles.answer_bytes_max, roles.query_time_max}};
-}
-
-std::string address_of_listener(const std::string& listen, unsigned port) {
-  const std::string host = listen.substr(0, listen.rfind(':'));
-  const bool is_any = host == "*" || host == "0.0.0.0" || host == "[::]";
-  return fmt::format("{}:{}", is_any ? host_name() : host, port);
 }
 
 // Replicas that format at the same time get in each other's way. So a replica that formats retries
@@ -263,6 +286,10 @@ Task<Result<void>> StartAttempts::pause(Error why) {
 Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& parts) {
   CO_TRY(check_program(parts.machine));
   const ReplicaOptions& roles = parts.roles;
+  std::string own_node;
+  if (roles.rejoin_if_empty) {
+    CO_ASSIGN_OR_RETURN(own_node, address_of_own_node(parts));
+  }
   StartedReplica started;
   started.address = roles.address;
   kj::Own<Listener> listener;
@@ -270,16 +297,21 @@ Task<Result<StartedReplica>> start_standby(Seams seams, const ReplicaParts& part
     CO_ASSIGN_OR_RETURN(listener,
                         co_await listen_for_submissions(seams.network, parts.io, roles.listen));
     started.port = listener->port();
-    if (started.address.empty()) started.address = address_of_listener(roles.listen, started.port);
+    if (started.address.empty()) started.address = address_of_listener(parts, started.port);
   }
   StartAttempts attempts(seams, parts.url, parts.options, roles, parts.images);
   while (true) {
     CO_TRY(co_await attempts.prepare());
     if (parts.host.on_member_without_copy) co_await look_for_member_without_copy(seams, parts);
     const Result<void> attempt = co_await start_core(seams, parts, listener, started);
-    if (attempt) co_return kj::mv(started);
+    if (attempt) break;
     CO_TRY(co_await attempts.pause_after(attempt.error()));
   }
+  // Beside the replica, because the change of members needs a leader, which may be this replica.
+  if (roles.rejoin_if_empty)
+    started.replica->run_beside(
+        rejoin_quorum(seams, parts.url, own_node, parts.host.on_member_without_copy != nullptr));
+  co_return kj::mv(started);
 }
 
 }  // namespace varve

@@ -26,10 +26,6 @@ Result<void> check_replica_options(const Options& options, const ReplicaOptions&
 
 ServingOptions serving_options(const Options& options, const ReplicaOptions& roles);
 
-// Returns the address at which other processes reach the listener.
-// Precondition: `listen` is host:port.
-std::string address_of_listener(const std::string& listen, unsigned port);
-
 // The retry policy of a replica's start. The start waits for a journal that is unreachable or that
 // is still being formatted, moved or restored, until its timeout has passed.
 class StartAttempts {

@@ -143,7 +143,10 @@ void ServingReplica::listen(kj::Own<Listener> listener) {
                                      options_.connections_max, pool);
   election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
-  if (elects_) tasks_.add(follow_list());
+  if (!elects_) return;
+  tasks_.add(follow_list());
+  ports_.emplace(seams_, election_, core_, options_.forward,
+                 [this] { return ground_.greeted + service_->refused(); });
 }
 
 SubmitQueue& ServingReplica::choose_leader_queue() {
@@ -290,6 +293,10 @@ void ServingReplica::query_from_here(std::vector<Query> queries) {
 RequestCounts ServingReplica::counts() const {
   RequestCounts counts = counts_;
   counts.watches = changes_.added();
+  counts.submit_times = core_.apply_cost().submit_times;
+  counts.apply_times = core_.apply_cost().apply_times;
+  counts.query_times = queries_.times();
+  counts.call_times = calls_.runner().times();
   if (service_.get() != nullptr) counts.refused_connections = service_->refused();
   return counts;
 }
@@ -324,6 +331,7 @@ Status ServingReplica::status() const {
 Task<Result<void>> ServingReplica::close() {
   if (submitter_.get() != nullptr) co_await submitter_->close();
   tasks_.clear();
+  ports_.reset();
   close_requests();
   const auto leave = [this] { return election_.leave(); };
   Result<void> closed = co_await core_.close(leave);

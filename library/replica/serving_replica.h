@@ -21,6 +21,7 @@
 #include "library/client/submitter.h"
 #include "library/query/call_runner.h"
 #include "library/query/change_finder.h"
+#include "library/replica/port_probes.h"
 #include "library/roles/election.h"
 #include "library/roles/replica_core.h"
 #include "library/server/request_counts.h"
@@ -63,6 +64,9 @@ class ServingReplica final : public QueryTaker {
   // Takes submissions and queries from other processes. `listener` is from the IoThreads.
   // Precondition: start() has just succeeded.
   void listen(kj::Own<Listener> listener);
+
+  // The work ends with the replica.
+  void run_beside(kj::Promise<void> work) { tasks_.add(kj::mv(work)); }
 
   ReplicaCore& core() { return core_; }
   // Null: this journal does not support elections.
@@ -134,6 +138,7 @@ class ServingReplica final : public QueryTaker {
   kj::Own<ReplicaConnections> lines_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> caller_;
+  std::optional<PortProbes> ports_;
   Tasks tasks_;  // destroyed first
 };
 

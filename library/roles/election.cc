@@ -158,7 +158,10 @@ wire::Readiness Election::readiness() const {
   return {.as_writer = wire::Readiness::AsWriter::kPending,
           .listens = options_.listens,
           .certificate_end_s = seams_.network.certificate_end_s(),
-          .clients = static_cast<std::uint32_t>(count_clients_ ? count_clients_() : 0)};
+          .clients = static_cast<std::uint32_t>(count_clients_ ? count_clients_() : 0),
+          .reached = ports_.reached,
+          .unreached = ports_.unreached,
+          .has_order = orders_ > 0};
 }
 
 bool Election::is_shut_off_from_clients() const {
@@ -251,14 +254,18 @@ void Election::look_for_refusal() {
     seams_.log(LogLevel::kInfo, fmt::format("election: {} is refused no more", options_.name));
 }
 
-// Protocol R94. The heir's certificate ends later than this one, so the lead cannot go in a circle.
+// Protocol R94 and R163. The heir's certificate ends later than this one, and its port is reached.
+// So the lead cannot go in a circle.
 void Election::look_for_heir() {
   const nanoseconds now = seams_.clock.now();
-  if (!core_.reign() || !is_shut_off_from_clients()) return;
+  if (!core_.reign() || (!is_shut_off_from_clients() && !ports_.is_own_closed)) return;
   if (!options_.stands || now < paused_until_ || now < hand_over_at_) return;
   std::vector<wire::ReplicaInfo> heirs = rivals();
   std::erase_if(heirs, [this](const wire::ReplicaInfo& heir) {
-    return !heir.can_take_over() || !heir.readiness.listens ||
+    // With an expired certificate this replica reaches no port.
+    const bool is_reached =
+        is_shut_off_from_clients() || std::ranges::count(ports_.reached, heir.id) > 0;
+    return !heir.can_take_over() || !heir.readiness.listens || !is_reached ||
            heir.readiness.has_expired(seams_.clock.wall_us() + kHeirOutlivesUs);
   });
   if (heirs.empty()) return;
@@ -267,9 +274,11 @@ void Election::look_for_heir() {
 }
 
 Task<void> Election::hand_over(std::string heir) {
-  seams_.log(LogLevel::kWarning,
-             fmt::format("election: the certificate of {} has expired, so it hands over to {}",
-                         options_.name, heir));
+  const std::string why =
+      is_shut_off_from_clients()
+          ? fmt::format("the certificate of {} has expired", options_.name)
+          : fmt::format("no standby reaches {} at {}", options_.name, options_.address);
+  seams_.log(LogLevel::kWarning, fmt::format("election: {}, so it hands over to {}", why, heir));
   const std::optional<Epoch> epoch = core_.reign();
   const Result<void> done = co_await transfer_to(std::move(heir));
   if (done || core_.reign() == epoch) hand_over_at_ = seams_.clock.now() + kHandOverRetry;
@@ -328,7 +337,7 @@ nanoseconds Election::turn() const {
   const auto rank = [&](const wire::ReplicaInfo& replica) {
     return std::tuple(-std::int64_t{replica.priority}, later.contains(replica.id), replica.name);
   };
-  const bool is_last = could_not_commit_ || core_.trouble() || refusal() ||
+  const bool is_last = could_not_commit_ || core_.trouble() || refusal() || ports_.is_own_closed ||
                        !links_->could_commit(own) || is_slow(own);
   nanoseconds wait = is_last && !all.empty() ? kBeforeTheLast : nanoseconds(0);
   if (!all.empty() && !links_->could_commit(own)) wait = kBeforeTheCutOff;
@@ -506,6 +515,8 @@ Task<wire::Answer> Election::obey(wire::ReplicaOrder order) {
 }
 
 Task<wire::Answer> Election::carry_out(wire::ReplicaOrder order) {
+  ++orders_;
+  KJ_DEFER(--orders_);
   if (order.kind == wire::ReplicaOrder::Kind::kFinalizeUpgrade) {
     const Result<std::string> done = co_await core_.finalize_upgrade(order.force);
     if (links_.get() != nullptr) links_->tell();

@@ -35,6 +35,13 @@ struct ElectionOptions {
   std::function<kj::Own<ReplicaLinks>(const Journal&, ElectionVoice&)> report{};
 };
 
+// What the probes of the replicas' addresses for clients have found (protocol R163).
+struct PortFindings {
+  std::vector<Uuid> reached;  // from this replica
+  std::vector<Uuid> unreached;
+  bool is_own_closed = false;
+};
+
 class Election final : private ElectionVoice {
  public:
   // The core outlives it.
@@ -52,6 +59,8 @@ class Election final : private ElectionVoice {
   ReplicaLinks& links() { return *links_; }
   const ReplicaLinks& links() const { return *links_; }
   Uuid id() const { return id_; }
+  const std::string& address() const { return options_.address; }
+  void note_ports(PortFindings found) { ports_ = std::move(found); }
   void count_clients_with(std::function<std::size_t()> count) { count_clients_ = std::move(count); }
 
   // The core's role has changed.
@@ -117,6 +126,8 @@ class Election final : private ElectionVoice {
   kj::Own<ReplicaLinks> reports_;               // at most one of these two is set
   std::function<std::size_t()> count_clients_;  // empty until it listens
 
+  PortFindings ports_;
+  unsigned orders_ = 0;  // of an operator, under way
   FailoverLog failovers_;
   std::uint64_t since_wall_us_;            // it has had its role
   std::chrono::nanoseconds active_at_{0};  // when its last reign began

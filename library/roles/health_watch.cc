@@ -18,6 +18,8 @@ std::string_view end_of_finding(HealthFinding::Kind kind) {
   switch (kind) {
     case HealthFinding::Kind::kWritesRefused:
       return "the journal has refused no write lately";
+    case HealthFinding::Kind::kNotReached:
+      return "clients are served again";
     case HealthFinding::Kind::kDiskFull:
       return "no disk is full any more";
     case HealthFinding::Kind::kDiskNearlyFull:
@@ -45,6 +47,7 @@ Task<void> HealthWatch::keep_measuring() {
       if (disk.use == wire::ReplicaDisk::Use::kImages)
         disk.needed_bytes = std::max(disk.needed_bytes, image_bytes_);
     measured.write_problem = std::move(health_.write_problem);
+    measured.client_problem = std::move(health_.client_problem);
     health_ = std::move(measured);
     co_await at_tick_within(seams_.clock, kInterval);
   }

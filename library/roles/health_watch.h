@@ -65,6 +65,7 @@ class HealthWatch {
   void stop() { tasks_.clear(); }
 
   const wire::ReplicaHealth& health() const { return health_; }
+  void note_client_problem(std::string problem) { health_.client_problem = std::move(problem); }
 
  private:
   Task<void> keep_measuring();

@@ -54,6 +54,7 @@ ReplicaCore::ReplicaCore(Seams seams, JournalOpener opener, LeaderConfig config,
       standby_(seams, std::move(opener),
                {config_, *this, state_, *rescue_, checks_, views_, roles_}) {
   queue_.refuse(standby_refusal());
+  queue_.clock = &seams.clock;
 }
 
 Task<Result<void>> ReplicaCore::load() {

@@ -125,6 +125,7 @@ class ReplicaCore final : public LeaderOwner {
   const ApplyCost& apply_cost() const { return state_.cost(); }
   std::vector<BackgroundWork> background() const;
   const wire::ReplicaHealth& health() const { return health_.health(); }
+  void note_client_problem(std::string problem) { health_.note_client_problem(std::move(problem)); }
   // Precondition: load() has succeeded, and nothing came after it.
   OpenedJournal& opened() { return standby_.opened(); }
   // A standby names the leader and its address when it refuses a submission. `who` may be empty.

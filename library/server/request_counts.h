@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "base/time_histogram.h"
+
 namespace varve {
 
 struct RequestCounts {
@@ -10,6 +12,10 @@ struct RequestCounts {
   std::uint64_t calls = 0;
   std::uint64_t watches = 0;              // requests for the next answer
   std::uint64_t refused_connections = 0;  // at `listen`
+  TimeHistogram submit_times{};
+  TimeHistogram query_times{};
+  TimeHistogram call_times{};
+  TimeHistogram apply_times{};
 };
 
 }  // namespace varve

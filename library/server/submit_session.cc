@@ -252,16 +252,18 @@ Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
   if (piece.all > bytes_max_) co_return fail(too_large(piece.all, bytes_max_));
   if (!large_) {
     SharedTurns::Turn turn = co_await ground_.large.take(*thread_.link);
-    // Other large transactions wait for this one, so it gets only the usual timeout and one more
-    // second for each MiB.
-    const auto time = kSubmitterPatience + std::chrono::seconds(piece.all >> 20);
-    large_.emplace(Large{std::move(turn), piece.all, thread_.clock.now() + time, {}});
+    large_.emplace(Large{std::move(turn), piece.all, thread_.clock.now() + kSubmitterPatience, {}});
   }
   if (piece.all != large_->all || large_->bytes.size() + piece.bytes.size() > piece.all)
     co_return fail(ErrorCode::kDamaged, "a piece does not fit the pieces before it");
   if (thread_.clock.now() > large_->until)
     co_return fail(ErrorCode::kIo, "a large transaction comes too slowly");
   large_->bytes += as_text(piece.bytes);
+  // Other large transactions wait for this one, so a whole piece earns only one second: 1 Mbit/s.
+  const auto earned =
+      std::chrono::microseconds(1'000'000 * piece.bytes.size() / submit_wire::kPieceBytes);
+  large_->until = std::min<std::chrono::nanoseconds>(large_->until + earned,
+                                                     thread_.clock.now() + kSubmitterPatience);
   co_return ok();
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/seams.h"
+#include "base/time_histogram.h"
 
 namespace varve {
 
@@ -25,6 +26,10 @@ class ApplyCost {
   std::size_t soon_applied() const;
   // For the doctor, until a minute after the last slow spell.
   std::optional<std::string> complaint(Time now) const;
+
+  // For the metrics.
+  TimeHistogram apply_times;
+  TimeHistogram submit_times;
 
  private:
   // Sums in which older slices count less.

@@ -134,7 +134,11 @@ void ApplyQueue::apply_slice(Waiting& frame, TransactionCursor& cursor, std::siz
       if (skip == nullptr) return;
       done = fail(refusal_of_skipped(skip->txid, skip->reason));
     }
+    const auto applied_at = seams_.clock.now();
+    state_.cost().apply_times.add(applied_at - began - took);
     if (frame.completions.empty()) continue;
+    if (const auto since = frame.completions[index].submitted_at(); since.count() != 0)
+      state_.cost().submit_times.add(applied_at - since);
     if (has_viewers || !own_skips_.empty() || !held_.empty()) {
       held_.push_back({std::move(frame.completions[index]),
                        *std::move(done),

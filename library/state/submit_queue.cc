@@ -176,7 +176,9 @@ void SubmitQueue::add(const Submission& submission, std::string_view name,
   Batch& batch = last_batch_for(bytes);
   batch.builder.add(submission.transaction, id, name);
   if (id != nullptr) batch.numbered.push_back({batch.completions.size(), *id, submission.digest});
-  batch.completions.emplace_back(std::move(done));
+  const Clock* const timer = clock.load(std::memory_order_relaxed);
+  batch.completions.emplace_back(std::move(done),
+                                 timer == nullptr ? std::chrono::nanoseconds(0) : timer->now());
   batch.bytes += space;
   waiting_bytes_ += space;
   waiting_count_.store(waiting_count_ + 1, std::memory_order_relaxed);

@@ -33,6 +33,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "editlog/format/frame.h"
 #include "library/state/answer_record.h"
 #include "library/state/submission_gate.h"
@@ -150,6 +151,8 @@ class SubmitQueue {
   bool tells_repeat = false;
   // The frames get the names of the submitters. A leader's need feature version 6 for that.
   std::atomic<bool> keeps_names{false};
+  // Notes when each transaction was submitted. It must live until close().
+  std::atomic<const Clock*> clock = nullptr;
   // See ApplyCost. No new batch has more transactions.
   std::atomic<std::size_t> soon_applied{UINT32_MAX};
   // apply() needs over a second for what waits here.

@@ -4,6 +4,7 @@
 //         and what was thrown: the transaction is committed, and nobody is left who could be told.
 #pragma once
 
+#include <chrono>
 #include <utility>
 
 #include "varve/engine.h"
@@ -12,7 +13,10 @@ namespace varve {
 
 class UserCompletion {
  public:
-  explicit UserCompletion(Engine::Completion done) : done_(std::move(done)) {}
+  explicit UserCompletion(Engine::Completion done, std::chrono::nanoseconds submitted_at = {})
+      : done_(std::move(done)), submitted_at_(submitted_at) {}
+
+  std::chrono::nanoseconds submitted_at() const { return submitted_at_; }  // 0: unknown
 
   void operator()(Committed&& committed) const {
     const TxId txid = committed.txid;
@@ -35,6 +39,7 @@ class UserCompletion {
   [[noreturn]] static void threw(TxId txid);
 
   Engine::Completion done_;
+  std::chrono::nanoseconds submitted_at_;
 };
 
 }  // namespace varve

@@ -21,7 +21,7 @@ varve_test(base
     kj_error_test.cc
     loop_mailbox_test.cc
     loop_thread_test.cc
-    new_owner_test.cc
+    new_owner_test.cc usable_resources_test.cc
     memory_facts_test.cc
     paged_bytes_test.cc
     patience_test.cc

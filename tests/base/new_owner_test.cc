@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <fstream>
 #include <string>
 #include <thread>
 
@@ -54,6 +55,23 @@ TEST_F(NewOwner, the_owner_of_a_directory_gets_what_root_creates_there) {
 
 TEST_F(NewOwner, root_keeps_what_it_creates_where_everybody_may_write) {
   ASSERT_EQ(::chmod(temp_.path().c_str(), 01777), 0);
+  create_all();
+  expect_owner_of_all(0, ::getegid());
+}
+
+TEST_F(NewOwner, on_a_volume_of_a_group_the_owner_of_the_journal_gets_what_root_creates) {
+  ASSERT_EQ(::chown(temp_.path().c_str(), 0, kGroup), 0);
+  ASSERT_EQ(::chmod(temp_.path().c_str(), 02775), 0);
+  std::ofstream(temp_.path("VERSION")) << "of the server";
+  ASSERT_EQ(::chown(temp_.path("VERSION").c_str(), kUser, kGroup), 0);
+  create_all();
+  expect_owner_of_all(kUser, kGroup);
+}
+
+TEST_F(NewOwner, a_file_in_a_sticky_directory_takes_no_new_journal_of_root) {
+  ASSERT_EQ(::chmod(temp_.path().c_str(), 01777), 0);
+  std::ofstream(temp_.path("VERSION")) << "of anybody";
+  ASSERT_EQ(::chown(temp_.path("VERSION").c_str(), kUser, kGroup), 0);
   create_all();
   expect_owner_of_all(0, ::getegid());
 }

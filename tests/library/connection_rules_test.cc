@@ -33,7 +33,12 @@ class ConnectionRules : public ::testing::Test {
 
   SimWorld& world() { return cluster_.world(); }
   SimNetwork& network() { return world().network(); }
-  std::uint64_t connections_made() { return network().counts().connections; }
+  // Without the probes of R163, which must be new connections.
+  std::uint64_t connections_made() { return network().counts().connections - port_probes(); }
+  std::uint64_t port_probes() {
+    return network().connections_from("rm1", "rm2:7000") +
+           network().connections_from("rm2", "rm1:7000");
+  }
   SimServer& server(const std::string& host) { return *servers_.at(host); }
 
   void start(const std::string& host) {
@@ -98,9 +103,11 @@ TEST_F(ConnectionRules, a_resting_cluster_and_its_clients_make_no_connection) {
   start_with_client();
   ASSERT_TRUE(writes_within(3s));
   const std::uint64_t before = connections_made();
+  const std::uint64_t probes = port_probes();
   world().run_for(40s);
   EXPECT_TRUE(writes_within(10s));
   EXPECT_EQ(connections_made(), before);
+  EXPECT_LE(port_probes() - probes, 2 * 26U);  // each way, every 2 s
 }
 
 TEST_F(ConnectionRules, a_standby_that_has_refused_a_call_comes_to_rest_again) {

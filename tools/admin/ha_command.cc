@@ -210,7 +210,8 @@ Task<void> skip_as_asked(JournalConsole& console, const HaOptions& asked) {
   SkipOptions options{.images = asked.images, .force = asked.force};
   for (const std::uint64_t txid : asked.txids) options.txids.insert(TxId{txid});
   if (!asked.yes)
-    options.typed = [] {
+    options.typed = [&console] {
+      console.expect_silence();
       std::string typed;
       std::getline(std::cin, typed);
       return typed;

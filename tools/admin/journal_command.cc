@@ -144,7 +144,8 @@ void add_format(CLI::App& group, Command& chosen) {
 Task<void> close_and_report(JournalConsole& console, CloseOptions options) {
   options.journal = console.asked().journal;
   options.host = host_name();
-  options.typed = [] {
+  options.typed = [&console] {
+    console.expect_silence();
     std::string typed;
     std::getline(std::cin, typed);
     return typed;

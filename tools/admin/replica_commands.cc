@@ -85,7 +85,10 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   if (findings.redundancy().split_brain())
     console.problem("both copies continued alone, so the journal has two histories");
   // First, so that it stands above the table.
-  if (findings.leader() == nullptr) console.problem(findings.lack_of_leader());
+  if (const FoundReplica* leader = findings.leader(); leader == nullptr)
+    console.problem(findings.lack_of_leader());
+  else if (const std::string& why = leader->info.health.client_problem; !why.empty())
+    console.problem(fmt::format("{} leads, and serves no client: {}", leader->info.name, why));
   if (console.options().json)
     print_replicas_json(console.out(), findings);
   else

@@ -38,6 +38,9 @@ void judge_node(const ReplicaFindings& found, const NodeFinding& node, Diagnosis
                 "remove it from the journal's address, or use `varve journal add`");
   else if (!node.problem.empty() && (found.has_members() || !node.has_none))
     out.problem("node", node.address, node.problem, advice_for(node));
+  else if (why_not_counted.empty() && !node.share_problem.empty())
+    out.warning("node", node.address, "it is not ready: " + node.share_problem,
+                "stop no other node meanwhile; `varve journal status` shows its progress");
   else if (why_not_counted.empty())
     out.fine("node", node.address, "it answers");
   else if (found.lagging.contains(node.address))

@@ -18,11 +18,9 @@
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <span>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -30,6 +28,7 @@
 #include "base/os_error.h"
 #include "base/real/certificates.h"
 #include "base/real/posix_directory.h"
+#include "base/real/tls_network.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
@@ -160,12 +159,6 @@ std::uint64_t bytes_for_a_log(const AllOptions& config) {
          config.node.disk_reserve_bytes;
 }
 
-std::string text_of_file(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
 // File system, mount options, space and sync time.
 void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diagnosis& diagnosis) {
   const std::string& subject = directory.path;
@@ -196,31 +189,40 @@ void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diag
                       "run this as the user of the node, who must be able to write there");
 }
 
-// `host`: the name that the certificate should have; empty: any.
-void check_tls_files(const TlsFiles& files, const std::string& host, std::int64_t now_s,
+void check_tls_files(const TlsFiles& files, const CertificateUse& use, std::int64_t now_s,
                      Diagnosis& diagnosis) {
   struct stat key = {};
   const bool key_is_file = ::stat(files.key.c_str(), &key) == 0 && S_ISREG(key.st_mode);
   if (key_is_file && (key.st_mode & (S_IROTH | S_IWOTH)) != 0)
     diagnosis.warning("key", files.key, "every user of this machine has access to it",
                       "give it the mode 0600");
-  const CertificateFindings found = examine_certificate(
-      text_of_file(files.certificate), text_of_file(files.authorities), host, now_s);
-  if (found.ending.empty()) return;  // the files were read before, and that failure is told
+  const Result<CertificateFindings> examined =
+      TlsNetwork::examine_files(files, use, static_cast<std::uint64_t>(now_s) * 1'000'000);
+  if (!examined) return;  // the files were read before, and that failure is told
+  const CertificateFindings& found = *examined;
+  const char* const other_files =
+      "take the files that `varve cluster` wrote for this host, or see operating/tls.md";
   if (!found.out_of_date.empty() && found.end_s > now_s)
     diagnosis.problem("certificate", files.certificate, found.out_of_date,
-                      "set the clock of this machine");
+                      found.has_early_authority
+                          ? "set the clock of this machine; if the clock is right, the CA was made "
+                            "with a wrong one: run `varve cluster change-ca`"
+                          : "set the clock of this machine; if the clock is right, run `varve "
+                            "cluster renew`");
+  else if (!found.fault.empty() && use.serves)
+    diagnosis.problem("certificate", files.certificate, found.fault, other_files);
   else
     diagnosis.certificate(files.certificate, found.end_s, now_s);
+  // The servers of a mere client may trust other CAs than the client does.
+  if (!found.fault.empty() && !use.serves)
+    diagnosis.warning("certificate", files.certificate, found.fault, other_files);
   if (!found.revoked.empty())
     diagnosis.problem("revocation", files.certificate, found.revoked,
                       "take the key and the certificate that `varve cluster revoke` has written");
   for (const std::string& fault : found.list_faults)
     diagnosis.warning("revocation", files.authorities, fault, "get a new list from that CA");
   for (const std::string& doubt : found.doubts)
-    diagnosis.warning("certificate", files.certificate, doubt,
-                      "take the files that `varve cluster` wrote for this host, or see "
-                      "operating/tls.md");
+    diagnosis.warning("certificate", files.certificate, doubt, other_files);
 }
 
 // The configuration of a journal node, and the directory and the certificate that it names.
@@ -239,9 +241,8 @@ void check_node_config(const std::string& path, Diagnosis::Duration lease, std::
                       "use TLS: `varve cluster init` writes the files");
   else
     diagnosis.fine("configuration", path, "the node listens at " + config.node.listen);
-  const bool has_name = !listen.is_ip_address() && listen.host != "*";
   if (config.uses_tls())
-    check_tls_files(config.node.tls, has_name ? listen.host : "", now_s, diagnosis);
+    check_tls_files(config.node.tls, use_of_certificate(config), now_s, diagnosis);
   if (const auto names = unasked_log_readers(config); !names.empty())
     diagnosis.warning(
         "permissions", path,
@@ -293,7 +294,7 @@ Task<void> examine_and_print(JournalConsole& console, const DoctorCall& call) {
   std::chrono::milliseconds lease = lease_of(Configuration{});
   const JournalOptions& common = call.common;
   const TlsFiles tls{common.tls_certificate, common.tls_key, common.tls_authorities};
-  if (tls.any()) check_tls_files(tls, "", now_s, diagnosis);
+  if (tls.any()) check_tls_files(tls, {}, now_s, diagnosis);
   if (call.journal) {
     lease = co_await check_cluster(console.seams(), *call.journal, diagnosis);
     if (const KindTraits traits = kind_of(*call.journal).traits(); traits.has_files)

@@ -9,6 +9,7 @@ namespace {
 
 const char* check_of_health(HealthFinding::Kind kind) {
   if (kind == HealthFinding::Kind::kWritesRefused) return "writes";
+  if (kind == HealthFinding::Kind::kNotReached) return "client";
   return kind == HealthFinding::Kind::kMemoryNearlyFull ? "memory" : "space";
 }
 

@@ -20,7 +20,8 @@ namespace {
 
 constexpr char kFooter[] = R"(
 Each flag with a unit in brackets is also a key of the configuration file:
---log-mark-delay-ms 500 is mark_delay_ms = 500 in [log]. A flag overrides the file.
+--log-mark-delay-ms 500 is mark_delay_ms = 500 in [log], and the variable
+VARVE_CONFIG_LOG_MARK_DELAY_MS. A flag overrides a variable, which overrides the file.
 Sizes and times may have a unit of their own: 64MiB, 2s, 7d.
 Exit status: 0 success, 1 a failure, 2 wrong usage.
 Example:
@@ -144,7 +145,8 @@ class Flags {
 }  // namespace
 
 Result<Invocation> read_command_line(const std::vector<std::string>& arguments,
-                                     const std::string& version) {
+                                     const std::string& version,
+                                     const std::vector<std::string>& environment) {
   Flags flags(version);
   Invocation invocation;
   ASSIGN_OR_RETURN(invocation.print, flags.parse(arguments));
@@ -152,10 +154,7 @@ Result<Invocation> read_command_line(const std::vector<std::string>& arguments,
   invocation.check = flags.check();
   invocation.file = flags.config();
   invocation.arguments = arguments;
-  std::vector<Setting> settings;
-  if (!flags.config().empty()) {
-    ASSIGN_OR_RETURN(settings, read_config_file(flags.config()));
-  }
+  ASSIGN_OR_RETURN(std::vector<Setting> settings, read_settings(flags.config(), environment));
   for (Setting& setting : flags.settings()) settings.push_back(std::move(setting));
   ASSIGN_OR_RETURN(invocation.config, config_of(settings));
   TRY(check_config(invocation.config, settings));

@@ -1,11 +1,12 @@
-// The command line of journalnode. Flags override the configuration file, which overrides the
-// defaults.
+// The command line of journalnode. Flags override the environment, which overrides the
+// configuration file.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "library/config/all_options.h"
+#include "library/config/config_file.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -20,7 +21,8 @@ struct Invocation {
 
 // `arguments`: without the program's name. Reads no file except the configuration, and writes none.
 // Every error is wrong usage.
-Result<Invocation> read_command_line(const std::vector<std::string>& arguments,
-                                     const std::string& version);
+Result<Invocation> read_command_line(
+    const std::vector<std::string>& arguments, const std::string& version,
+    const std::vector<std::string>& environment = environment_of_process());
 
 }  // namespace varve

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/real/host_name.h"
 #include "base/real/tls_network.h"
 #include "base/result.h"
 #include "base/text/log_output.h"
@@ -42,8 +43,8 @@ Result<void> check_ports_differ(const std::vector<std::pair<std::string, std::st
     const HostPort first = parse_host_port(one->second).value_or(HostPort{});
     for (auto other = one + 1; first.port != 0 && other != all.end(); ++other) {
       const HostPort second = parse_host_port(other->second).value_or(HostPort{});
-      if (first.port == second.port && (is_same_address(one->second, other->second) ||
-                                        first.host == "0.0.0.0" || second.host == "0.0.0.0"))
+      if (first.port == second.port &&
+          (is_same_address(one->second, other->second) || first.is_any() || second.is_any()))
         return fail(ErrorCode::kInvalidArgument,
                     fmt::format("{} and {} are both {}: give each its own port", one->first,
                                 other->first, one->second));
@@ -152,6 +153,13 @@ class Daemon {
 
 }  // namespace
 
+CertificateUse use_of_certificate(const AllOptions& config) {
+  const JournalUrl journal = parse_journal_url(config.engine.journal).value_or(JournalUrl());
+  const std::string name = config.node.name.empty() ? host_name() : config.node.name;
+  return TlsNetwork::use_of_server(
+      config.node.listen, {own_address_among(journal.hosts, name), config.replica.address});
+}
+
 Result<std::vector<std::string>> check_files(const AllOptions& config) {
   std::error_code unknown;
   const auto found = std::filesystem::status(config.node.directory, unknown);
@@ -167,7 +175,7 @@ Result<std::vector<std::string>> check_files(const AllOptions& config) {
                 "replica.transaction_bytes_max is 0, which refuses each write: name a size");
   if (!config.engine.journal.empty()) TRY(parse_journal_url(config.engine.journal));
   if (!config.uses_tls()) return std::vector<std::string>();
-  return TlsNetwork::check(config.node.tls, config.node.listen, wall_us());
+  return TlsNetwork::check(config.node.tls, use_of_certificate(config), wall_us());
 }
 
 int run_daemon(const Invocation& invocation, const std::string& version) {

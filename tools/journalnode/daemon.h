@@ -4,11 +4,15 @@
 #include <string>
 #include <vector>
 
+#include "base/real/certificates.h"
 #include "library/config/all_options.h"
 #include "tools/journalnode/command_line.h"
 #include "varve/error.h"
 
 namespace varve {
+
+// With the names under which the peers connect, as far as the configuration tells them.
+CertificateUse use_of_certificate(const AllOptions& config);
 
 // Checks that the files which the configuration names can be used. Changes nothing.
 // Returns warnings.

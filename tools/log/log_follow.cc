@@ -56,6 +56,7 @@ bool may_pass(const Error& error) {
 
 Task<Result<void>> follow_with(Viewer& viewer, JournalFollower& follower, std::optional<TxId> from,
                                TxId to) {
+  viewer.expect_silence();
   const ViewOptions options = range_to_follow(viewer, from, follower.status);
   CO_TRY(check_first_is_kept(options.from, follower.status.first));
   FramePrinter printer(options, viewer.out());

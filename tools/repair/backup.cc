@@ -120,6 +120,7 @@ Task<Result<void>> back_up_to(JournalConsole& console, JournalUrl journal, Journ
     if (plan.images.empty()) plan.images = found.images;
   }
   if (!options.follow) co_return co_await back_up_by_hand(console, plan, to, options.directory);
+  console.expect_silence();
   TxId said;
   RunningBackup backup(console.seams(), plan, [&](const BackupState& state) {
     if (std::exchange(said, state.status.txid) != state.status.txid && said != TxId())

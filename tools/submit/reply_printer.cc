@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
@@ -10,6 +11,7 @@
 #include "base/text/utf8.h"
 #include "library/json/reply_json.h"
 #include "tools/console/exit_status.h"
+#include "tools/view/wait_notice.h"
 
 namespace varve {
 namespace {
@@ -34,7 +36,7 @@ bool ReplyPrinter::print_fields(const Reply& reply, JsonWriter& json) const {
 
 bool ReplyPrinter::send(const TypedRequest& request, const Send& send) {
   Lock lock(mutex_);
-  changed_.wait(lock, [&] {
+  wait_for_replies(lock, [&] {
     return awaited_.empty() || (awaited_.size() < kRequestsAheadMax &&
                                 awaited_bytes_ + request.bytes.size() <= kRequestBytesAheadMax);
   });
@@ -100,9 +102,19 @@ int ReplyPrinter::finish() {
   return failed_ || !printed || out_.closed() ? kExitFailed : kExitFine;
 }
 
+void ReplyPrinter::wait_for_replies(Lock& lock, const std::function<bool()>& is_done) {
+  for (std::chrono::seconds silent = kFirstWaitNotice; !is_done(); silent *= 2) {
+    const std::size_t awaited = awaited_.size();
+    if (changed_.wait_for(lock, silent, [&] { return awaited_.size() != awaited; }))
+      silent = kFirstWaitNotice / 2;
+    else
+      say("note: still waiting for a reply");
+  }
+}
+
 ReplyPrinter::Lock ReplyPrinter::wait_for_all() {
   Lock lock(mutex_);
-  changed_.wait(lock, [this] { return awaited_.empty(); });
+  wait_for_replies(lock, [this] { return awaited_.empty(); });
   return lock;
 }
 

@@ -54,6 +54,7 @@ class ReplyPrinter {
   };
 
   void take(Awaited& awaited, Result<Answer> result);
+  void wait_for_replies(Lock& lock, const std::function<bool()>& is_done);
   Lock wait_for_all();
   void print(const std::string& place, const Result<Answer>& done);
   void print_json(const Result<Answer>& done);

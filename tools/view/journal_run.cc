@@ -49,7 +49,9 @@ int run_on_console(const JournalOptions& options,
     tls = kj::mv(*opened);
   }
   JournalConsole console(tls.get() == nullptr ? plain : plain.over(*tls), options, out, problems);
+  console.note_long_waits();
   real.mailbox().run_until(kj::Promise<void>(work(console)));
+  console.expect_silence();
   console.progress("");
   const auto printed = out.finish();
   if (!printed) console.problem(printed.error());

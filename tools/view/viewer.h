@@ -2,14 +2,17 @@
 // Threads: the event loop's.
 #pragma once
 
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "base/seams.h"
 #include "base/text/output.h"
 #include "tools/console/exit_status.h"
 #include "tools/view/view_options.h"
+#include "tools/view/wait_notice.h"
 
 namespace varve {
 
@@ -40,6 +43,13 @@ class Viewer {
   // standard error is not a terminal. An empty text removes the line.
   void progress(std::string_view text);
 
+  // From now on a long time without output gets a note. A command that follows a journal, or asks
+  // the user, ends that.
+  void note_long_waits() {
+    wait_notice_ = std::make_shared<std::jthread>(tell_of_long_waits(out_, problems_));
+  }
+  void expect_silence() { wait_notice_.reset(); }
+
   int exit_status() const { return failed_ ? kExitFailed : kExitFine; }
 
  private:
@@ -53,6 +63,7 @@ class Viewer {
   std::set<std::string> noted_;
   bool failed_ = false;
   bool shows_progress_ = false;
+  std::shared_ptr<std::jthread> wait_notice_;  // shared, because commands copy a Viewer
 };
 
 }  // namespace varve

@@ -87,4 +87,17 @@ std::string verdict_of(const NodeStatus& status, const JournalCopyStatus* only) 
   return fmt::format("{}", fmt::join(reasons_not_ready(status, only), "; "));
 }
 
+std::string share_problem_of(const NodeStatus& status) {
+  for (const JournalCopyStatus& copy : status.journals) {
+    const Configuration& members = copy.configuration;
+    if (copy.removed || gone_to(members)) continue;
+    // Of a pair, only the other voter may continue alone until one more record is committed.
+    const bool has_just_returned = !members.only.is_nil() && members.only != copy.disk;
+    if (!copy.member || copy.role == MemberRole::kLearner || has_just_returned)
+      return fmt::format("journal {}: this node has no vote yet", copy.name);
+    if (copy.is_behind) return fmt::format("journal {}: this node catches up", copy.name);
+  }
+  return {};
+}
+
 }  // namespace varve

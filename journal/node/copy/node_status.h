@@ -122,6 +122,7 @@ struct JournalCopyStatus {
   std::string newest_damage;            // the first line of `damage` about a segment in progress
   bool is_full = false;                 // the log has found no room for its next segment
   std::string leaders_refusal;          // why the leader does not count this copy; empty: it does
+  bool is_behind = false;               // see LagWatch
 };
 
 // Another node that holds members, as this node reached it last.
@@ -139,7 +140,6 @@ struct OtherNode {
 struct OwnReplica {
   std::string journal;  // its name
   std::string problem;  // why it does not serve; empty: it leads, or follows closely
-  bool waits_for_journal = false;  // its start has not got as far as an image for some seconds
   bool found_member_without_copy = false;  // at its start, when this node had none
 };
 
@@ -167,7 +167,7 @@ struct NodeStatus {
   std::vector<std::string> unopened;
   // The first end of a certificate in the node's chain, in seconds since 1970; 0: no TLS.
   std::uint64_t certificate_end_s = 0;
-  std::string certificate_problem;      // why no peer takes it now; empty: its dates are good
+  std::string certificate_problem;      // why no peer takes it now; empty: each peer does
   std::uint64_t dropped_log_lines = 0;  // of the daemon
   std::uint64_t segment_bytes = 0;
   std::uint64_t disk_call_us = 0;     // age of the oldest disk call that has not ended
@@ -192,5 +192,8 @@ std::vector<std::string> reasons_not_ready(const NodeStatus& status,
                                            const JournalCopyStatus* only = nullptr);
 // The same in one line.
 std::string verdict_of(const NodeStatus& status, const JournalCopyStatus* only = nullptr);
+// Why a journal could not rely on this node if another node stopped now (protocol R164); empty:
+// each journal could. The node may store all the same.
+std::string share_problem_of(const NodeStatus& status);
 
 }  // namespace varve

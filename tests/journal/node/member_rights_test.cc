@@ -105,6 +105,22 @@ TEST_F(MemberRights, a_member_reads_though_it_is_in_no_list) {
   EXPECT_EQ(refusal_of(wire::Request(format_request())), ErrorCode::kPermission);
 }
 
+TEST_F(MemberRights, R165_a_writer_replaces_only_its_own_member_and_founds_no_journal) {
+  const wire::CopyState state = copy("rm").state();
+  const auto may = [&state](const char* peer, const auto& change, bool force = false) {
+    wire::ChangeRequest request;
+    request.change = change;
+    request.force = force;
+    return replaces_own_copy(NamedPeer(peer), request, state.configuration.bytes);
+  };
+  EXPECT_TRUE(may("n1", wire::RemoveMember{state.disk}));
+  EXPECT_FALSE(may("n1", wire::RemoveMember{state.disk}, true));
+  EXPECT_FALSE(may("n2", wire::RemoveMember{state.disk}));
+  EXPECT_TRUE(may("n1", wire::AddMember{.address = kNodeAddress}));
+  EXPECT_FALSE(may("n2", wire::AddMember{.address = kNodeAddress}));
+  EXPECT_FALSE(replaces_own_copy(NamedPeer("n1"), format_request(), ""));
+}
+
 TEST_F(MemberRights, who_is_no_member_is_refused_and_the_node_says_so_in_its_log) {
   for (const char* name : {"n4", "n", "ops"}) {
     peer_ = name;

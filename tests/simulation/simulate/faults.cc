@@ -421,6 +421,25 @@ bool lose_the_name_server(Stage& stage) {
   return true;
 }
 
+// Two nodes restart with each other's IP addresses, and the name server still has the old ones.
+bool swap_addresses(Stage& stage) {
+  Node& one = *stage.one_of(stage.site->members);
+  Node& other = *stage.one_of(stage.site->members);
+  auto& astray = stage.name_server.astray;
+  if (&one == &other || astray.contains(one.name()) || astray.contains(other.name())) return false;
+  stage.say(fmt::format("the names of {} and {} lead to each other", one.name(), other.name()));
+  astray[one.name()] = other.name();
+  astray[other.name()] = one.name();
+  one.kill();
+  other.kill();
+  stage.until_healed(
+      [&astray, names = std::array{one.name(), other.name()}] {
+        for (const std::string& name : names) astray.erase(name);
+      },
+      5s);
+  return true;
+}
+
 // --- Stores ---
 
 bool take_a_store_away(Stage& stage) {
@@ -577,6 +596,7 @@ constexpr auto kFaults = std::to_array<Event>({
     {"partition", 6, kStandbys, partition, "clients"},
     {"name-server-down", 3, kNodes, lose_the_name_server},
     {"name-leads-astray", 6, kNodes, lead_a_name_to_another_cluster, "clients"},
+    {"addresses-swapped", 4, kNodes, swap_addresses},
     {"store-away", 6, 0, take_a_store_away, "running-backup"},
     {"store-is-silent", 6, 0, silence_some_store, "running-backup"},
     {"store-refuses", 4, 0, let_a_store_refuse, "running-backup"},

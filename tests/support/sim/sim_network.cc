@@ -98,6 +98,7 @@ Task<void> SimNetwork::compute_handshake(Host& host, bool for_client) {
 
 kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::connect_from(std::string host,
                                                                  std::string address) {
+  if (astray_.contains(address)) address = astray_.at(address);
   std::uint64_t life = hosts_[host].lives;
   auto delay = route(host, home_of(address)).draw_delay();
   return ground_.clock.after(delay).then(
@@ -144,6 +145,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::make(const std::string& host
                                                          const std::string& address,
                                                          SimListener& listener) {
   trace("connect", host, address);
+  ++hosts_[host].connections[address];
   SimRoute& there = route(host, listener.host());
   SimRoute& back = route(listener.host(), host);
   kj::Own<SimConnection> connection =
@@ -272,6 +274,7 @@ void SimNetwork::heal_all(SimHeal how) {
   flapping_.clear();
   cut_.clear();
   blocked_.clear();
+  astray_.clear();
   expired_.clear();
   for (auto& [hosts, route] : routes_) {
     route.set_cut(false);

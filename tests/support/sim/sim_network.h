@@ -101,6 +101,10 @@ class SimNetwork final : public Network {
   void block(const std::string& address);
   // Connections to `address` are made, but not accepted. Precondition: a listener has the address.
   void hold_accepts(const std::string& address);
+  // New connections to `address` go to `other`, as when a name has an old IP address.
+  void lead_astray(const std::string& address, const std::string& other) {
+    astray_[address] = other;
+  }
   void mend(const std::string& address, SimHeal how = SimHeal::kBySeed);
 
   // --- Faults of a host; SimMachine's ---
@@ -116,6 +120,9 @@ class SimNetwork final : public Network {
   void resume(const std::string& host);
 
   const SimNetworkCounts& counts() const { return ground_.counts; }
+  std::uint64_t connections_from(const std::string& host, const std::string& address) {
+    return hosts_[host].connections[address];
+  }
 
  private:
   friend class SimConnection;
@@ -128,6 +135,7 @@ class SimNetwork final : public Network {
     std::chrono::nanoseconds handshake_time{0};
     bool is_client = false;
     std::uint64_t handshakes = 0;
+    std::map<std::string, std::uint64_t> connections;  // that it has made, by address
     Turns processor;
     Turns clients;  // one of them at a time waits for the processor
   };
@@ -164,6 +172,7 @@ class SimNetwork final : public Network {
   std::set<std::string> blocked_;                                      // addresses
   std::set<std::string> seeing_names_;                                 // addresses
   std::set<std::string> expired_;                                      // hosts
+  std::map<std::string, std::string> astray_;
   unsigned next_port_ = 20000;
   Tasks flapping_;
 };

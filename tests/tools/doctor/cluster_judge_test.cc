@@ -131,29 +131,20 @@ TEST(ClusterJudge, R99_a_page_counts_no_node_that_cannot_store) {
   EXPECT_FALSE(survives(node));
 }
 
-TEST(ClusterJudge, a_service_is_ready_without_its_replica_only_while_that_waits_for_a_format) {
-  NodeStatus node = testing::healthy_node();
-  node.replica = OwnReplica{"rm1", "it waits for the journal", true};
-  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "a majority is there";
-  node.others = {{.address = "j2.example.com:8485", .answers = false}};
-  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "it reaches no peer";
-  node.replica->journal = "mistyped";
-  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "its node has another journal";
-  node.replica->waits_for_journal = false;
-  EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1)) << "it is cut off";
-  node = testing::empty_node();
-  node.replica = OwnReplica{"rm1", "it waits for the journal", true};
-  EXPECT_THAT(reasons_not_serving(node), ::testing::IsEmpty()) << "nobody has formatted it";
+TEST(ClusterJudge, a_service_is_not_ready_before_its_replica_serves) {
+  for (NodeStatus node : {testing::healthy_node(), testing::empty_node()}) {
+    EXPECT_THAT(reasons_not_serving(node), ::testing::IsEmpty());
+    node.replica = OwnReplica{"rm1", "it waits for the journal"};
+    EXPECT_THAT(reasons_not_serving(node), ::testing::SizeIs(1));
+  }
 }
 
 TEST(ClusterJudge, a_replica_serves_while_it_answers_and_follows_closely) {
   const auto at = [](int second) { return ReplicaMirror::Time(std::chrono::seconds(second)); };
-  ReplicaMirror mirror(at(0));
-  EXPECT_FALSE(mirror.look(at(1)).waits_for_journal);
-  EXPECT_TRUE(mirror.look(at(5)).waits_for_journal);
+  ReplicaMirror mirror;
+  EXPECT_EQ(mirror.look(at(1)).problem, "it waits for the journal");
   mirror.note_load("it loads");
   EXPECT_EQ(mirror.look(at(5)).problem, "it loads");
-  EXPECT_FALSE(mirror.look(at(5)).waits_for_journal);
   Status status;
   status.role = Status::Role::kStandby;
   const auto serves_with = [&](int second, int seconds_behind) {

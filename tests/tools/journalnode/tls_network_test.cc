@@ -44,7 +44,8 @@ class TlsNetworkTest : public ::testing::Test {
     look();
   }
   Result<std::vector<std::string>> check(const TlsFiles& files, const char* address = kAddress) {
-    return TlsNetwork::check(files, address, world_.clock().wall_us());
+    return TlsNetwork::check(files, TlsNetwork::use_of_server(address, {}),
+                             world_.clock().wall_us());
   }
 
   kj::Own<TlsNetwork> open(TlsFiles files) {
@@ -272,7 +273,8 @@ TEST_F(TlsNetworkTest, logs_a_flood_of_strangers_in_few_lines) {
 
 TEST_F(TlsNetworkTest, reloads_for_new_connections_and_keeps_the_old_ones) {
   certificates().make("moving", "j1", "ca");
-  server_ = open(certificates().files("moving"));
+  certificates().shell("cat ca.pem other.pem >moving_cas.pem");
+  server_ = open(certificates().files("moving", "moving_cas"));
   listen();
   auto old = world_.wait(client_->connect(kAddress));
   ASSERT_TRUE(carries_bytes(*old));
@@ -356,12 +358,48 @@ TEST_F(TlsNetworkTest, check_refuses_wrong_dates_and_warns_of_what_may_work) {
   for (const char* address : {kAddress, "J1.:1", "0.0.0.0:1", "[::]:1", "*:1"})
     EXPECT_THAT(*check(good, address), ElementsAre()) << address;
   EXPECT_THAT(check(certificates().files("over")).error().text(), HasSubstr("j1 expired on 20"));
-  EXPECT_THAT(TlsNetwork::check(good, kAddress, 0).error().text(), HasSubstr("not valid before"));
+  EXPECT_THAT(TlsNetwork::check(good, {}, 0).error().text(), HasSubstr("not valid before"));
   EXPECT_THAT(*check(certificates().files("short")), ElementsAre(HasSubstr("j1 expires on 20")));
   EXPECT_THAT(*check(good, "j2:1"), ElementsAre(HasSubstr("of j1 is not for j2")));
   EXPECT_THAT(*check(certificates().files("wild")), ElementsAre(HasSubstr("no DNS name")));
-  EXPECT_THAT(*check(certificates().files("j1", "other")),
-              ElementsAre(HasSubstr("signed by /CN=ca, is not trusted")));
+  EXPECT_THAT(check(certificates().files("j1", "other")).error().text(),
+              HasSubstr("signed by /CN=ca, is not trusted"));
+}
+
+TEST_F(TlsNetworkTest, a_certificate_that_fails_a_handshake_replaces_no_working_certificate) {
+  for (const auto& [names, cause] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"j1 -addext extendedKeyUsage=serverAuth", "needs clientAuth"},
+           {"j1 -addext extendedKeyUsage=clientAuth", "needs serverAuth"},
+           {"j1 -addext keyUsage=critical,keyCertSign", "key usage"},
+           {"j2", "is not for j1, under which the peers connect"}}) {
+    certificates().shell("cp j1.pem own.pem; cp j1.key own.key");
+    listener_ = nullptr;
+    server_ = open(certificates().files("own"));
+    server_->own_addresses = [] { return std::vector<std::string>{kAddress}; };
+    listen();
+    certificates().make("own", names, "ca");
+    const auto checked =
+        TlsNetwork::check(certificates().files("own"), TlsNetwork::use_of_server("*:1", {kAddress}),
+                          world_.clock().wall_us());
+    EXPECT_THAT(checked ? "taken" : checked.error().text(), HasSubstr(cause));
+    look();
+    const Result<void> reloaded = server_->reload();
+    EXPECT_THAT(reloaded ? "taken" : reloaded.error().text(), HasSubstr(cause));
+    EXPECT_EQ(server_->certificate_problem(), "");
+    EXPECT_TRUE(reaches_server(*client_)) << names;
+    accepted_ = {};
+  }
+}
+
+TEST_F(TlsNetworkTest, a_server_that_starts_with_such_a_certificate_says_why_peers_refuse_it) {
+  certificates().make("half", "j1 -addext extendedKeyUsage=serverAuth", "ca");
+  server_ = open(certificates().files("half"));
+  EXPECT_THAT(server_->certificate_problem(), HasSubstr("needs clientAuth"));
+}
+
+TEST_F(TlsNetworkTest, names_a_chain_in_the_wrong_order) {
+  certificates().shell("cat ca.pem j1.pem >turned.pem; cp j1.key turned.key");
+  EXPECT_THAT(refused_files(certificates().files("turned")), HasSubstr("in the wrong order"));
 }
 
 TEST_F(TlsNetworkTest, warns_before_the_end_and_tells_when_it_has_come) {
@@ -563,7 +601,7 @@ TEST_F(TlsNetworkTest, check_tries_the_key_and_reads_authorities_without_line_en
       "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp256k1 -nodes -subj /CN=j1 -keyout "
       "odd.key -out odd.pem");
   EXPECT_THAT(check(certificates().files("odd")).error().text(),
-              HasSubstr("odd.key: expected a key that TLS can use"));
+              HasSubstr("it needs a key that TLS can use"));
 }
 
 TEST_F(TlsNetworkTest, names_the_file_that_is_wrong) {
