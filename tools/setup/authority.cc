@@ -223,6 +223,11 @@ Result<IssuedCertificate> issue_certificate(const std::shared_ptr<X509>& issuer,
   if (issued.end_s <= now_s)
     return fail(ErrorCode::kInvalidArgument,
                 "the CA has expired; `varve cluster change-ca` makes a new one");
+  if (const ASN1_TIME* start = ::X509_get0_notBefore(issuer.get()); now_s < seconds_of(start))
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the CA is not valid before {}; if this clock is right, `varve cluster "
+                            "change-ca` makes a new one",
+                            date_of(start)));
   const CertificatePlan plan{
       order.name,
       key.get(),

@@ -3,14 +3,18 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <system_error>
 #include <utility>
 
 #include "base/os_error.h"
 #include "base/real/openssl.h"
 #include "base/result.h"
+#include "base/text/output.h"
+#include "base/text/utf8.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
 
@@ -49,6 +53,10 @@ ClusterFolder::ClusterFolder(const ClusterOrder& wanted)
 // Two commands at once would undo each other's changes. Some file systems have no such lock.
 void ClusterFolder::lock() {
   locked = kj::AutoCloseFd(::open(home.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (::flock(locked.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
+  StandardOutput(STDERR_FILENO)
+      .write(
+          fmt::format("varve: note: waiting for another command in {}\n", escaped(home.string())));
   ::flock(locked.get(), LOCK_EX);
 }
 
@@ -105,8 +113,8 @@ Result<void> ClusterFolder::open() {
   return ok();
 }
 
-// Like the kept copies of old certificates, issued.pem and ca.pem are not among the files that the
-// operator is told of.
+// Like the kept copies of old certificates, issued.pem is not among the files that the operator is
+// told of.
 Result<ClusterFiles> ClusterFolder::finish() {
   if (done.end_s != 0) {
     std::string text;
@@ -114,9 +122,12 @@ Result<ClusterFiles> ClusterFolder::finish() {
       if (one.end_s > order.now_s) text += one.text;
     TRY(drafts.replacement(home / kIssuedFile, text));
   }
+  done.replaced = drafts.replaced();
   ASSIGN_OR_RETURN(done.written, drafts.keep());
   std::erase(done.written, (home / kIssuedFile).string());
-  std::erase_if(done.written, [](const Path& path) { return path.filename() == kCaFile; });
+  // Nobody copies these anywhere.
+  for (const char* name : {kIssuedFile, kBalancerFile, kChangeFile, kAuthorityKeyFile})
+    std::erase(done.replaced, home / name);
   return done;
 }
 

@@ -64,6 +64,7 @@ struct ClusterOrder {
   AuthorityStage stage = AuthorityStage::kTrust;
   bool new_keys = false;              // with the new authority
   std::string balancer;               // as typed; empty: as the folder has it
+  std::string arbiter;                // of a pair; empty: none
   std::optional<std::string> domain;  // that gets the rights in place of the clients
 };
 
@@ -76,7 +77,8 @@ struct ClusterFiles {
   bool has_new_keys = false;   // of `hosts` and `clients`
   bool revokes_later = false;  // the keys of the removed hosts are still needed
   std::vector<std::string> written;
-  std::int64_t end_s = 0;  // of the new certificates; 0: there are none
+  std::vector<std::filesystem::path> replaced;  // those of them that may have copies elsewhere
+  std::int64_t end_s = 0;                       // of the new certificates; 0: there are none
   std::vector<std::string> warnings;
 };
 

@@ -12,6 +12,7 @@
 #include "base/os_error.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
+#include "journal/quorum/arbiter.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
@@ -23,9 +24,10 @@ namespace varve {
 namespace {
 
 void warn_of_even_count(ClusterFolder& folder) {
+  if (folder.hosts.size() == 2 && !folder.order.arbiter.empty()) return;
   if (folder.hosts.size() == 2)
     folder.done.warnings.emplace_back(
-        "2 nodes survive a failure only with an arbiter: operating/two-machines.md");
+        "2 nodes survive a failure only with an arbiter (--arbiter): operating/two-machines.md");
   else if (folder.hosts.size() % 2 == 0)
     folder.done.warnings.push_back(fmt::format("{} nodes survive no more failures than {}",
                                                folder.hosts.size(), folder.hosts.size() - 1));
@@ -103,7 +105,8 @@ Result<void> write_client(ClusterFolder& folder, const std::string& name) {
 // As `journalnode --check` on that host.
 Result<void> check_host(ClusterFolder& folder, const HostPort& host,
                         const std::filesystem::path& place) {
-  ASSIGN_OR_RETURN(Invocation node, read_command_line({"--config", place / kConfigFile}, ""));
+  ASSIGN_OR_RETURN(Invocation node,
+                   read_command_line({"--config", place / kConfigFile}, "", /*environment=*/{}));
   if (!host.is_loopback()) {
     node.config.node.directory = place;
     node.config.node.listen = fmt::format("{}:{}", host.host, host.port);
@@ -218,6 +221,12 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order) {
     nodes.push_back(fmt::format("{}:{}", host.host, host.port));
   folder.done.journal = fmt::format("quorum://{}/{}", fmt::join(nodes, ","), order.journal_name);
   TRY(parse_journal_url(folder.done.journal));
+  if (!order.arbiter.empty()) {
+    if (const auto arbiter = parse_arbiter_address(order.arbiter); !arbiter)
+      return fail(arbiter.error().within("--arbiter"));
+    if (folder.hosts.size() != 2)
+      return fail(ErrorCode::kInvalidArgument, "--arbiter: only two hosts use an arbiter");
+  }
   TRY(folder.create());
   TRY(folder.take_balancer());
   ASSIGN_OR_RETURN(folder.authority, make_authority(order.now_s));
@@ -227,6 +236,7 @@ Result<ClusterFiles> init_cluster(const ClusterOrder& order) {
   AllOptions shared = changed_config({}, {.hosts = folder.hosts});
   shared.service.api = "0.0.0.0:0";  // each host gets its own address
   shared.engine.journal = folder.done.journal;
+  shared.engine.arbiter = order.arbiter;
   for (auto* list : {&shared.node.writers, &shared.node.readers, &shared.node.admins,
                      &shared.replica.writers, &shared.replica.readers})
     list->emplace_back(kOperatorName);

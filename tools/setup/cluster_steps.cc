@@ -1,10 +1,13 @@
 #include "tools/setup/cluster_steps.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -52,12 +55,15 @@ class StepList {
  public:
   StepList(const ClusterOrder& order, const ClusterFiles& files) : order_(order), files_(files) {}
 
-  NextSteps take() { return std::move(steps_); }
+  NextSteps take() {
+    name_other_changed_files();
+    return std::move(steps_);
+  }
   void run(std::string line) { steps_.push_back(std::move(line)); }
   void say(const std::string& text) { run("# " + escaped(text)); }
 
-  std::string path(const std::filesystem::path& below) const {
-    return shell_word((order_.directory / below).lexically_normal().string());
+  std::string path(const std::filesystem::path& below) {
+    return shell_word(named_.insert((order_.directory / below).lexically_normal()).first->string());
   }
   std::string program() const {
     return shell_word(order_.program.empty() ? "journalnode" : order_.program);
@@ -117,8 +123,14 @@ class StepList {
 
   void hand_to_clients(const std::string& file) {
     for (const std::string& name : files_.clients)
-      say(fmt::format("Before you continue, copy {} to where {} runs.", path(name) + "/" + file,
+      say(fmt::format("Before you continue, copy {} to where {} runs.", path(name + "/" + file),
                       name));
+  }
+
+  void hand_out_authorities() {
+    replace_on_hosts(kAuthoritiesFile);
+    hand_to_clients(kAuthoritiesFile);
+    hand_to_clients(kCaFile);
   }
 
   void hand_out_certificates() {
@@ -165,6 +177,23 @@ class StepList {
   }
 
  private:
+  // A fleet has thousands of files of one name, so the line counts most of them.
+  void name_other_changed_files() {
+    constexpr std::size_t kNamedMax = 8;
+    std::map<std::string, std::vector<std::string>> by_name;
+    for (const std::filesystem::path& file : files_.replaced)
+      if (!named_.contains(file)) by_name[file.filename()].push_back(shell_word(file.string()));
+    if (!by_name.empty())
+      say("These files have changed too. Renew any other copy that you have made:");
+    for (const auto& [name, files] : by_name) {
+      const auto shown = std::span(files).first(std::min(files.size(), kNamedMax));
+      const std::size_t more = files.size() - shown.size();
+      say(fmt::format("  {}{}", fmt::join(shown, " "),
+                      more == 0 ? "" : fmt::format(", and {} in {} more folders", name, more)));
+    }
+  }
+
+  std::set<std::filesystem::path> named_;  // by the steps so far
   const ClusterOrder& order_;
   const ClusterFiles& files_;
   NextSteps steps_;
@@ -174,6 +203,9 @@ class StepList {
 
 NextSteps steps_after_init(const ClusterOrder& order, const ClusterFiles& files) {
   StepList steps(order, files);
+  if (!order.arbiter.empty())
+    steps.say(
+        "Give each program the arbiter's credentials, such as VARVE_ZK_AUTH: operating/stores.md");
   steps.start_hosts();
   steps.use_profile();
   steps.say("Make the journal, and check the cluster:");
@@ -275,8 +307,7 @@ NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files
   steps.use_profile();
   if (order.stage == AuthorityStage::kTrust) {
     steps.say("Stage 1: all trust the old and the new CA.");
-    steps.replace_on_hosts("authorities.pem");
-    steps.hand_to_clients("authorities.pem");
+    steps.hand_out_authorities();
     steps.wait_for_certificates();
     steps.next_stage("sign");
   }
@@ -289,8 +320,7 @@ NextSteps steps_after_stage(const ClusterOrder& order, const ClusterFiles& files
   steps.say(
       "Stage 3: the old CA is no longer trusted. The doctor finds a host that still needs it.");
   if (!std::ranges::all_of(files.hosts, &HostPort::is_loopback)) steps.run("varve doctor");
-  steps.replace_on_hosts("authorities.pem");
-  steps.hand_to_clients("authorities.pem");
+  steps.hand_out_authorities();
   steps.wait_for_certificates();
   steps.run("varve doctor");
   return steps.take();

@@ -84,7 +84,7 @@ Result<void> Drafts::folder(const Path& path, int depth) {
   } else if (::mkdir(path.c_str(), 0700) == 0) {
     made_.push_back(path);
     // A new cluster's folder stays with its maker, because it gets the key of the CA.
-    if (depth == 0) inherit_owner_at(path);
+    if (depth == 0) TRY(inherit_owner_at(path));
   } else {
     return fail(os_error(errno, "creating " + path.string()));
   }
@@ -120,6 +120,13 @@ Result<void> Drafts::replacement(const Path& path, std::string_view text, Old ol
   return ok();
 }
 
+std::vector<Drafts::Path> Drafts::replaced() const {
+  std::vector<Path> paths;
+  paths.reserve(replacements_.size());
+  for (const Replacement& one : replacements_) paths.push_back(one.named);
+  return paths;
+}
+
 Result<std::vector<std::string>> Drafts::keep() {
   TRY(sync_deferred());
   for (const Replacement& next : replacements_) {
@@ -146,7 +153,7 @@ Result<void> Drafts::write(const Path& path, std::string_view text, const Path& 
   const kj::AutoCloseFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.get() < 0) return fail(os_error(errno, "creating " + path.string()));
   made_.push_back(path);
-  inherit_owner_at(path);
+  TRY(inherit_owner_at(path));
   while (!text.empty()) {
     const ssize_t count = ::write(file.get(), text.data(), text.size());
     if (count < 0) return fail(os_error(errno, "writing " + path.string()));

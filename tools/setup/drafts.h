@@ -44,6 +44,7 @@ class Drafts {
   // process that looks at it finds a whole file at each moment.
   Result<void> replacement(const Path& path, std::string_view text, Old old = Old::kDropped);
 
+  std::vector<Path> replaced() const;  // by keep()
   // Replaces in the order of the calls. Returns the new files and then the replaced ones. After a
   // failure some may be replaced.
   Result<std::vector<std::string>> keep();

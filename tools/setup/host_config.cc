@@ -108,10 +108,10 @@ std::string host_config_text(const HostPort& host, const std::vector<HostPort>& 
       host.port == 65'535 || host.port + 1U == pages ? host.port - 1U : host.port + 1U;
   std::string replica =
       local ? fmt::format("listen = \"{}:0\"", host.host)
-            : fmt::format("listen = \"0.0.0.0:{1}\"\naddress = \"{0}:{1}\"", host.host, beside);
+            : fmt::format("listen = \"*:{1}\"\naddress = \"{0}:{1}\"", host.host, beside);
   if (!shared.service.api.empty())
-    replica +=
-        fmt::format("\napi = \"{}:{}\"", local ? host.host : "0.0.0.0", api_port_of(host, all));
+    replica += fmt::format("\napi = \"{}:{}\"", local ? host.host : "*", api_port_of(host, all));
+  if (!shared.engine.arbiter.empty()) replica += "\narbiter = " + toml_text(shared.engine.arbiter);
   return fmt::format(
       R"(# {host}: for `journalnode --config`, and for varve::Service.
 # reference/configuration.md has every key.
@@ -138,7 +138,7 @@ readers = {readers}
 )",
       fmt::arg("host", host.host), fmt::arg("name", host.host.substr(0, kNodeNameBytesMax)),
       fmt::arg("dir", toml_text(local ? folder / "data" : "/var/lib/varve")),
-      fmt::arg("listen", local ? host.host : "0.0.0.0"), fmt::arg("port", host.port),
+      fmt::arg("listen", local ? host.host : "*"), fmt::arg("port", host.port),
       fmt::arg("http", has_pages ? fmt::format("127.0.0.1:{}", pages) : ""),
       fmt::arg("journal", toml_text(shared.engine.journal)),
       fmt::arg("certificate", toml_text(files / "node.pem")),

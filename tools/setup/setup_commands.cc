@@ -309,6 +309,8 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
   init.add_option("--name", first.journal_name, "the journal's name")
       ->capture_default_str()
       ->type_name("NAME");
+  init.add_option("--arbiter", first.arbiter, "for two hosts: the store that breaks their tie")
+      ->type_name("ADDRESS");
   add_valid_for(init, first);
   add_program(init, first);
   add_balancer(init, first);
