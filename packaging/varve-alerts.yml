@@ -128,16 +128,16 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "The journal node {{ $labels.instance }} takes no appends"
+          summary: "The journal node {{ $labels.instance }} takes no appends, or has not caught up"
           description: Its page /readyz says why.
       - alert: VarveReplicaNotReady
         expr: >-
           varve_replica_ready == 0
-          unless on (job, instance) varve_replica_problem{problem="writes_refused"} == 1
+          unless on (job, instance) varve_replica_problem{problem=~"writes_refused|not_reached"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The replica on {{ $labels.instance }} neither leads nor follows closely"
+          summary: "The replica on {{ $labels.instance }} serves no client"
           description: Its page /readyz says why.
       - alert: VarveMemberSilent
         expr: varve_journal_node_silent_members > 0
@@ -194,6 +194,16 @@ groups:
         annotations:
           summary: "Journal {{ $labels.journal }} takes no write"
           description: "`varve ha status` says why. Usually a disk or the store is full."
+      - alert: VarveReplicaNotReached
+        expr: >-
+          max by (job, journal, replica) (varve_replica_problem{problem="not_reached"}) == 1
+          or on (journal, replica)
+          max by (job, journal, replica) (varve_journal_replica_problem{problem="not_reached"}) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients are not served at {{ $labels.replica }} of journal {{ $labels.journal }}"
+          description: Its port is closed, or it cannot forward. `varve ha status` says which.
       # A service that has a node shares the disk with it, and the node has its own alerts.
       - alert: VarveReplicaDiskFull
         expr: >-

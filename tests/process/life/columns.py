@@ -31,6 +31,8 @@ class Harm(enum.Flag):
     REPLICA = enum.auto()  # the victim's replica cannot lead
     WRITES = enum.auto()  # the journal takes no writes
     STORE = enum.auto()  # nobody can read the journal
+    PORT = enum.auto()  # a client is not served at the victim
+    SHARE = enum.auto()  # the victim's node stores, and the journal could not rely on it alone
     # The journal and all its hosts still work with these:
     SPACE = enum.auto()
     MEMORY = enum.auto()
@@ -38,7 +40,7 @@ class Harm(enum.Flag):
     ARBITER = enum.auto()
 
 
-OUTAGES = Harm.OWN | Harm.NODE | Harm.REPLICA | Harm.WRITES | Harm.STORE
+OUTAGES = Harm.OWN | Harm.NODE | Harm.REPLICA | Harm.WRITES | Harm.STORE | Harm.PORT | Harm.SHARE
 
 
 @dataclasses.dataclass
@@ -140,16 +142,15 @@ def pages(ward: Ward, victim: Host, witness: Host) -> list[Tool]:
     def answer(name: str, shows: Harm, ask: Callable[..., object], *arguments: object) -> Tool:
         return Tool(functools.partial(ask, *arguments), [Column(name, shows, bool)])
 
+    of_replica, of_node = Harm.REPLICA | Harm.WRITES | Harm.PORT, Harm.OWN | Harm.SHARE
     tools = [
-        answer("/readyz of the replica", Harm.REPLICA | Harm.WRITES, page, victim.replica_page,
-               "/readyz"),
-        answer("replica_ready", Harm.REPLICA | Harm.WRITES, metric, victim.replica_page,
-               "varve_replica_ready")]
+        answer("/readyz of the replica", of_replica, page, victim.replica_page, "/readyz"),
+        answer("replica_ready", of_replica, metric, victim.replica_page, "varve_replica_ready")]
     if not ward.has_nodes:
         return tools
     return tools + [
-        answer("/readyz of the node", Harm.OWN, page, victim.node_page, "/readyz"),
-        answer("node_ready", Harm.OWN, metric, victim.node_page, "varve_journal_node_ready"),
+        answer("/readyz of the node", of_node, page, victim.node_page, "/readyz"),
+        answer("node_ready", of_node, metric, victim.node_page, "varve_journal_node_ready"),
         answer("survives_failure", Harm.NODE | Harm.ARBITER, metric, witness.node_page,
                "varve_journal_survives_failure"),
         Tool(lambda: journal_on_page(witness), [
@@ -182,6 +183,7 @@ def ha_status(ward: Ward, victim: Host) -> Tool:
 
     columns = [
         Column("ha status", Harm.WRITES, takes_writes),
+        Column("ha status on the port", Harm.PORT, lacks("not_reached")),
         Column("ha status on space", Harm.SPACE, lacks("disk")),
         Column("ha status on memory", Harm.MEMORY, lacks("memory")),
         Column("ha status on the replica", Harm.REPLICA,
@@ -206,12 +208,14 @@ def doctor(ward: Ward, victim: Host) -> Tool:
     columns = [
         Column("doctor", Harm.WRITES, lambda said: said.has_succeeded),
         Column("doctor on the replica", Harm.REPLICA, approves("replica", victim.name)),
+        Column("doctor on the port", Harm.PORT, has_no_warning("client")),
         Column("doctor on space", Harm.SPACE, has_no_warning("space")),
         Column("doctor on memory", Harm.MEMORY, has_no_warning("memory")),
         Column("doctor on checkpoints", Harm.CHECKPOINT, has_no_warning("checkpoint")),
         Column("doctor on the arbiter", Harm.ARBITER, has_no_warning("arbiter"))]
     if ward.has_nodes:
-        columns.append(Column("doctor on the node", Harm.NODE, approves("node", victim.node)))
+        columns.append(Column("doctor on the node", Harm.NODE | Harm.SHARE,
+                              approves("node", victim.node)))
     return Tool(lambda: command(ward, "doctor"), columns)
 
 

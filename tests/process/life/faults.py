@@ -50,8 +50,13 @@ TABLE = {
         (faults.memory_is_short, Harm.MEMORY, "idle/standby/service|daemons"),
         (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
         (faults.replica_is_frozen, REPLICA, "idle/standby/daemons"),
+        (faults.port_is_closed, Harm.PORT, "idle/leader|standby/service"),
+        (faults.standby_cannot_forward, Harm.PORT, "load/standby/service"),
+        (faults.node_gets_no_frames, Harm.SHARE, "load/standby/service"),
     ],
     "pair": [
+        (faults.port_is_closed, Harm.PORT, "load/leader/service"),
+        (faults.node_gets_no_frames, Harm.SHARE, "idle/standby/service"),
         (faults.disk_hangs, OWN | NODE, "load/leader/service"),
         (faults.disk_is_full, OWN | NODE | Harm.SPACE, "idle/standby/service"),
         (faults.host_is_cut_off, NODE | REPLICA, "load/standby/service"),
@@ -61,6 +66,7 @@ TABLE = {
         (faults.zookeeper_is_frozen, Harm.ARBITER, "idle/standby/service"),
     ],
     "zk": [
+        (faults.port_is_closed, Harm.PORT, "idle/leader/service"),
         (faults.zookeeper_is_killed, WRITES | STORE, "idle/leader/service"),
         (faults.zookeeper_is_frozen, WRITES | STORE, "load/leader/service"),
         (faults.host_is_cut_off, REPLICA, "idle/leader|standby/service"),
@@ -171,7 +177,8 @@ def look_at_fault(ward: wards.Ward, harms: Harm, tools: list[Tool], witness: war
         ward.write()
         for host in ward.hosts:
             expect(columns.page(host.replica_page, "/readyz"), f"{host.name} is not ready")
-    if safe.result():
+    # A closed port stops no commit, but this client might not get through.
+    if safe.result() and not harms & Harm.PORT:
         stop_and_write(ward, witness)
 
 

@@ -155,17 +155,46 @@ def certificate_expires(ward: Ward, host: Host) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def host_is_cut_off(_ward: Ward, host: Host) -> Iterator[None]:
-    """The test's own network drops the packets. The pages of the host stay in reach."""
-    ports = ", ".join(host.ports)
-    own = f"{ports}, {host.node_page}, {host.replica_page}"
-    run("nft", f"""table inet cut {{ chain out {{ type filter hook output priority 0;
-        meta skgid {host.group} tcp dport != {{ {own} }} tcp sport != {{ {own} }} drop;
-        meta skgid != {host.group} tcp dport {{ {ports} }} drop; }}; }}""")
+def dropping(*packets: str) -> Iterator[None]:
+    """The test's own network drops these packets."""
+    rules = "".join(f"{one} drop; " for one in packets)
+    run("nft", f"table inet cut {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
     try:
         yield
     finally:
         run("nft", "delete table inet cut")
+
+
+def host_is_cut_off(_ward: Ward, host: Host) -> contextlib.AbstractContextManager[None]:
+    """The pages of the host stay in reach."""
+    ports = ", ".join(host.ports)
+    own = f"{ports}, {host.node_page}, {host.replica_page}"
+    return dropping(f"meta skgid {host.group} tcp dport != {{ {own} }} tcp sport != {{ {own} }}",
+                    f"meta skgid != {host.group} tcp dport {{ {ports} }}")
+
+
+def port_of(address: str) -> str:
+    return address.split(":")[1]
+
+
+@contextlib.contextmanager
+def port_is_closed(ward: Ward, host: Host) -> Iterator[None]:
+    """Nobody reaches the replica's port. A leader gives way, so the journal takes writes."""
+    with dropping(f"tcp dport {port_of(host.address)}"):
+        ward.write()
+        yield
+
+
+def standby_cannot_forward(ward: Ward, host: Host) -> contextlib.AbstractContextManager[None]:
+    return dropping(f"meta skgid {host.group} tcp dport {port_of(ward.leader().address)}")
+
+
+@contextlib.contextmanager
+def node_gets_no_frames(ward: Ward, host: Host) -> Iterator[None]:
+    """Only the leader cannot reach the node. The node of a pair loses its vote."""
+    with dropping(f"meta skgid {ward.leader().group} tcp dport {port_of(host.node)}"):
+        ward.write()
+        yield
 
 
 @contextlib.contextmanager

@@ -194,6 +194,19 @@ tests:
           - {labels: '{alertname="VarveWritesRefused"}', value: 1}
           - {labels: '{alertname="VarveMemoryNearlyFull"}', value: 1}
 
+  - name: a service and a node tell of one closed port
+    interval: 1m
+    input_series:
+      - series: varve_replica_problem{job="s",instance="a",journal="rm",replica="a",problem="not_reached"}
+        values: 1x20
+      - series: varve_journal_replica_problem{job="s",instance="b",journal="rm",replica="a",problem="not_reached"}
+        values: 1x20
+      - {series: 'varve_replica_ready{job="s",instance="a"}', values: 0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="VarveReplicaNotReached"}', value: 1}]
+
   - name: a service shares a full disk with its node
     interval: 1m
     input_series:
