@@ -59,8 +59,8 @@ if(VARVE_BUILD_TOOLS)
     configure_file([[${PROJECT_SOURCE_DIR}/packaging/journalnode.service.in]]
                    [[${PROJECT_BINARY_DIR}/journalnode.service]] @ONLY)")
   install(FILES ${PROJECT_BINARY_DIR}/journalnode.service DESTINATION lib/systemd/system)
-  # The sample configuration, and the alert rules.
+  # The sample configuration, the alert rules, the dashboard, and the files for containers.
   install(DIRECTORY packaging/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
-          FILES_MATCHING PATTERN "*.toml" PATTERN "*.yml"
+          FILES_MATCHING PATTERN "*.toml" PATTERN "*.yml" PATTERN "*.json" PATTERN Containerfile
           PATTERN debian EXCLUDE PATTERN portable EXCLUDE)
 endif()
