@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -80,6 +81,21 @@ Result<void> inherit_owner(int created, int directory, const std::string& name) 
   if (!neighbour && home.st_uid != 0 && (home.st_mode & S_IWOTH) == 0)
     std::ignore = ::fchown(created, home.st_uid, home.st_gid);
   return {};
+}
+
+Result<void> check_owner_is_known(const std::string& path) {
+  if (::geteuid() != 0 || !may_open_files_of_others()) return {};
+  std::filesystem::path home = path;
+  struct stat facts {};
+  while (::stat(home.c_str(), &facts) != 0 && home.has_relative_path()) home = home.parent_path();
+  const bool is_of_group =
+      facts.st_uid == 0 && facts.st_gid != 0 && (facts.st_mode & (S_IWGRP | S_ISVTX)) == S_IWGRP;
+  if (!is_of_group || file_of_varve(AT_FDCWD, home.c_str())) return {};
+  return fail(ErrorCode::kRefused,
+              fmt::format("nothing was changed: {} belongs to a group, so root cannot tell the "
+                          "journal's user; run the command as that user, or first make a directory "
+                          "of that user there",
+                          home.string()));
 }
 
 Result<void> inherit_owner_at(const std::string& path) {

@@ -21,4 +21,8 @@ Result<void> inherit_owner(int created, int directory, const std::string& name);
 // The same for the file or directory that this process has just created at `path`.
 Result<void> inherit_owner_at(const std::string& path);
 
+// A new journal on a volume of a group has no file that tells its user. kRefused: this process is
+// root, and would create such a journal at `path`.
+Result<void> check_owner_is_known(const std::string& path);
+
 }  // namespace varve

@@ -150,8 +150,10 @@ Task<void> ControlSession::answer_all() {
 
 bool ControlSession::replaces_own_copy(const wire::Request& request) const {
   const HostedJournal* journal = node_.journals.find(journal_);
-  return rights_.write && identity_ != nullptr &&
-         varve::replaces_own_copy(*identity_, request,
+  if (!rights_.write || identity_ == nullptr) return false;
+  // A node without a copy changes nothing. Its answer kNotFound sends the host to the next node.
+  if (journal == nullptr && std::holds_alternative<wire::ChangeRequest>(request)) return true;
+  return varve::replaces_own_copy(*identity_, request,
                                   journal == nullptr ? "" : journal->state().configuration.bytes);
 }
 

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "base/real/mapped_file.h"
+#include "base/real/new_owner.h"
 #include "base/real/posix_directory.h"
 #include "tests/support/temp_directory.h"
 
@@ -66,6 +67,14 @@ TEST_F(NewOwner, on_a_volume_of_a_group_the_owner_of_the_journal_gets_what_root_
   ASSERT_EQ(::chown(temp_.path("VERSION").c_str(), kUser, kGroup), 0);
   create_all();
   expect_owner_of_all(kUser, kGroup);
+}
+
+TEST_F(NewOwner, root_makes_no_first_journal_on_a_volume_of_a_group) {
+  ASSERT_EQ(::chown(temp_.path().c_str(), 0, kGroup), 0);
+  ASSERT_EQ(::chmod(temp_.path().c_str(), 02775), 0);
+  EXPECT_FALSE(check_owner_is_known(temp_.path("a/journal")));
+  ASSERT_EQ(::mkdir(temp_.path("a").c_str(), 0755), 0);
+  EXPECT_TRUE(check_owner_is_known(temp_.path("a/journal")));
 }
 
 TEST_F(NewOwner, a_file_in_a_sticky_directory_takes_no_new_journal_of_root) {

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/real/host_name.h"
+#include "base/real/new_owner.h"
 #include "base/result.h"
 #include "base/uuid.h"
 #include "journal/admin/quorum_format.h"
@@ -71,6 +72,10 @@ Task<Result<void>> move_existing(JournalConsole& console) {
 }  // namespace
 
 Task<void> journal_format(JournalConsole& console) {
+  const Result<JournalUrl> url = parse_journal_url(console.asked().journal);
+  if (url && !url->path.empty())
+    if (const Result<void> known = check_owner_is_known(url->path); !known)
+      co_return console.problem(known.error());
   const bool moves = !console.asked().source.empty();
   auto doing = moves ? move_existing : make_new;
   const Result<void> done = co_await doing(console);

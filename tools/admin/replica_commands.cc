@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 #include <sstream>
 #include <string>
@@ -65,6 +66,17 @@ Task<Result<std::string>> give_order(Viewer& console, ReplicaSurvey& watch, Foun
   co_return answer;
 }
 
+// The leader itself cannot tell that when all ports are closed (R163).
+bool is_unreached(const ReplicaFindings& findings, Uuid leader) {
+  const auto some_standby_has = [&](std::vector<Uuid> wire::Readiness::*list) {
+    return std::ranges::any_of(findings.replicas, [&](const FoundReplica& one) {
+      return std::ranges::count(one.info.readiness.*list, leader) > 0;
+    });
+  };
+  return some_standby_has(&wire::Readiness::unreached) &&
+         !some_standby_has(&wire::Readiness::reached);
+}
+
 }  // namespace
 
 Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
@@ -87,8 +99,9 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   // First, so that it stands above the table.
   if (const FoundReplica* leader = findings.leader(); leader == nullptr)
     console.problem(findings.lack_of_leader());
-  else if (const std::string& why = leader->info.health.client_problem; !why.empty())
-    console.problem(fmt::format("{} leads, and serves no client: {}", leader->info.name, why));
+  else if (is_unreached(findings, leader->info.id))
+    console.problem(fmt::format("{} leads, and no standby can connect to its address {}",
+                                leader->info.name, leader->info.address));
   if (console.options().json)
     print_replicas_json(console.out(), findings);
   else

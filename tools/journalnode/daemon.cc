@@ -175,6 +175,10 @@ Result<std::vector<std::string>> check_files(const AllOptions& config) {
                 "replica.transaction_bytes_max is 0, which refuses each write: name a size");
   if (!config.engine.journal.empty()) TRY(parse_journal_url(config.engine.journal));
   if (!config.uses_tls()) return std::vector<std::string>();
+  const std::optional<HostPort> told = parse_host_port(config.replica.address);
+  if (told && told->is_ip_address() && !config.replica.listen.empty())
+    return fail(ErrorCode::kInvalidArgument,
+                "replica.address is an IP address, and TLS needs the name in the certificate");
   return TlsNetwork::check(config.node.tls, use_of_certificate(config), wall_us());
 }
 

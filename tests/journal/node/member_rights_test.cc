@@ -121,6 +121,14 @@ TEST_F(MemberRights, R165_a_writer_replaces_only_its_own_member_and_founds_no_jo
   EXPECT_FALSE(replaces_own_copy(NamedPeer("n1"), format_request(), ""));
 }
 
+TEST_F(MemberRights, R165_a_node_without_a_copy_sends_a_writer_to_the_next_node) {
+  roles_ = PeerRoles(true, {"rm1"}, {}, {"ops"});
+  wire::ChangeRequest request;
+  request.change = wire::RemoveMember{copy("rm").state().disk};
+  EXPECT_EQ(refusal_of(wire::Request(request), "lost"), ErrorCode::kNotFound);
+  EXPECT_EQ(refusal_of(wire::Request(request)), ErrorCode::kPermission);
+}
+
 TEST_F(MemberRights, who_is_no_member_is_refused_and_the_node_says_so_in_its_log) {
   for (const char* name : {"n4", "n", "ops"}) {
     peer_ = name;

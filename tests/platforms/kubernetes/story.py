@@ -155,16 +155,15 @@ class Story:
         expect_equal(evict(next(one for one in HOSTS if one != leader)), 429, "a second eviction")
         self.until(self.expect_ready, old)
 
-    def lost_volume(self):
-        """The leader loses its volume. Once that pod is ready, the journal can lose another pod."""
-        host = self.until(self.leader)
-        old, claim = self.uids(host), f"{CORE}/persistentvolumeclaims/data-{host}"
-        volume = self.api.get(claim)["metadata"]["uid"]
-        kubectl("delete", "--wait=false", f"pvc/data-{host}", f"pod/{host}")
-        self.until(self.expect_ready, old)
-        expect(self.api.get(claim)["metadata"]["uid"] != volume, "the volume is the old one")
-        expect_equal(self.metric(host, "varve_journal_voters"), 3, "voters")
-        self.killed_leader()
+    def lost_volumes(self):
+        """One pod after the other. Once a pod is ready, the journal can lose the next volume."""
+        for host in HOSTS:
+            old, claim = self.uids(host), f"{CORE}/persistentvolumeclaims/data-{host}"
+            volume = self.api.get(claim)["metadata"]["uid"]
+            kubectl("delete", "--wait=false", f"pvc/data-{host}", f"pod/{host}")
+            self.until(self.expect_ready, old)
+            expect(self.api.get(claim)["metadata"]["uid"] != volume, "the volume is the old one")
+            expect_equal(self.metric(host, "varve_journal_voters"), 3, "voters")
 
     def new_certificates(self):
         def expect_new(host):
@@ -215,7 +214,7 @@ class Story:
 
     def tell(self):
         for event in (self.install, self.rolling_update, self.killed_leader, self.eviction,
-                      self.lost_volume, self.new_certificates, self.stop_of_all):
+                      self.lost_volumes, self.new_certificates, self.stop_of_all):
             began = time.monotonic()
             event()
             self.until(self.expect_ready)

@@ -51,6 +51,7 @@ TABLE = {
         (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
         (faults.replica_is_frozen, REPLICA, "idle/standby/daemons"),
         (faults.port_is_closed, Harm.PORT, "idle/leader|standby/service"),
+        (faults.all_ports_are_closed, Harm.PORT, "idle/standby/service"),
         (faults.standby_cannot_forward, Harm.PORT, "load/standby/service"),
         (faults.node_gets_no_frames, Harm.SHARE, "load/standby/service"),
     ],

@@ -185,6 +185,13 @@ def port_is_closed(ward: Ward, host: Host) -> Iterator[None]:
         yield
 
 
+@contextlib.contextmanager
+def all_ports_are_closed(ward: Ward, _host: Host) -> Iterator[None]:
+    with dropping(*(f"tcp dport {port_of(host.address)}" for host in ward.hosts)):
+        eventually(lambda: ward.varve("ha status", status=1))
+        yield
+
+
 def standby_cannot_forward(ward: Ward, host: Host) -> contextlib.AbstractContextManager[None]:
     return dropping(f"meta skgid {host.group} tcp dport {port_of(ward.leader().address)}")
 
