@@ -60,7 +60,8 @@ class Probe:
         if self.spec and time.monotonic() >= self.due:
             self.due = time.monotonic() + self.spec["periodSeconds"]
             get = self.spec["httpGet"]
-            answer = page(address, self.ports[get["port"]], get["path"], self.spec["timeoutSeconds"])
+            port = self.ports[get["port"]]
+            answer = page(address, port, get["path"], self.spec["timeoutSeconds"])
             self.failures = self.failures + 1 if answer is None else 0
             if self.failures == 0 or self.failures >= self.spec["failureThreshold"]:
                 self.passes = self.failures == 0

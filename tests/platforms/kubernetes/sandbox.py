@@ -39,7 +39,7 @@ class Sandbox:
         run("ip", "netns", "add", self.space)
         run("ip", "link", "add", self.space, "master", "pods", "up", "type", "veth", "peer", "eth0",
             "netns", self.space, "address", f"02:00:00:00:00:{self.number}")
-        for words in f"address add {self.address}/24 dev eth0", "link set eth0 up", "link set lo up":
+        for words in f"addr add {self.address}/24 dev eth0", "link set eth0 up", "link set lo up":
             run("ip", "-n", self.space, *words.split())
         self.spec, self.mounts = pod["spec"], mounts
         [self.container] = self.spec["containers"]

@@ -106,7 +106,8 @@ class Story:
         return self.kubelet.pods[host].sandbox.address
 
     def metric(self, host, name):
-        found = re.search(rf"(?m)^{name}\b.* (\S+)$", page(self.address(host), 8480, "/metrics") or "")
+        metrics = page(self.address(host), 8480, "/metrics") or ""
+        found = re.search(rf"(?m)^{name}\b.* (\S+)$", metrics)
         expect(found, f"{host} has no metric {name}")
         return float(found[1])
 
@@ -218,8 +219,8 @@ class Story:
             began = time.monotonic()
             event()
             self.until(self.expect_ready)
-            count = len(self.client.acknowledged)
-            self.until(lambda count=count: expect(len(self.client.acknowledged) > count, "no write"))
+            self.until(lambda old: expect(len(self.client.acknowledged) > old, "no write"),
+                       len(self.client.acknowledged))
             print(f"{event.__name__}: {time.monotonic() - began:.0f} s; the longest pause of the "
                   f"writes was {self.client.longest_pause(began):.2f} s", flush=True)
         self.dashboard()
@@ -228,7 +229,7 @@ class Story:
         Client(self.api).expect_keys(count)
         self.commands_of_the_page()
         self.kubelet.check()
-        print(f"all {count} acknowledged writes are there, and each query of the dashboard has data")
+        print(f"all {count} acknowledged writes are there, and the dashboard has its data")
 
 
 def main():
