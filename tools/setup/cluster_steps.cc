@@ -123,8 +123,8 @@ class StepList {
 
   void hand_to_clients(const std::string& file) {
     for (const std::string& name : files_.clients)
-      say(fmt::format("Before you continue, copy {} to where {} runs.", path(name + "/" + file),
-                      name));
+      say(fmt::format("Before you continue, copy {} to where {} runs.",
+                      path(std::filesystem::path(name) / file), name));
   }
 
   void hand_out_authorities() {
