@@ -36,6 +36,8 @@ install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
         FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 install(DIRECTORY examples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
         REGEX "/examples/(CMakeLists.txt|Findvarve.cmake)$" EXCLUDE)
+install(DIRECTORY python/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/python
+        REGEX "/(setup|libraries.txt|__pycache__)$" EXCLUDE)
 if(VARVE_BUILD_TOOLS)
   # The back ends of stores lie beside the library.
   file(RELATIVE_PATH lib_from_bin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})

@@ -84,7 +84,7 @@ def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: flo
         time.sleep(outage_s)
         cluster.start(*HOSTS)
 
-    states = (reply["answer"]["jobs"][0] for reply in ann.watch({"job": moved}))
+    states = (reply.answer["jobs"][0] for reply in ann.watch({"job": moved}))
     victim = next(job["worker"] for job in states if job["state"] == "running")
     print(f"kill -9 of {victim}, whose lease lasts {LEASE_S} s")
     twice = started_twice(cluster, WORKERS)

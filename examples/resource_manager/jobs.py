@@ -6,17 +6,17 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from varve_client import Client, Json, Refused
+from varve import Client, Error, Json
 
 
 def submit(client: Client, user: str, command: list[str], cores: int, memory_mib: int) -> int:
     job = {"user": user, "command": command, "cores": cores, "memoryMib": memory_mib}
-    return int(client.submit({"submit": job})["data"])
+    return int(client.submit({"submit": job}).text)
 
 
 def wait(client: Client, number: int) -> Json:
     for reply in client.watch({"job": number}):
-        found: list[Json] = reply["answer"]["jobs"]
+        found: list[Json] = reply.answer["jobs"]
         if not found:
             break
         if found[0]["state"] == "finished":
@@ -28,7 +28,7 @@ def listed(client: Client, user: str, state: str) -> Iterator[Json]:
     page: Json = {"jobs": [{"id": 0}], "more": True}
     while page["more"]:
         wanted = {"user": user, "state": state, "after": page["jobs"][-1]["id"]}
-        page = client.query({"list": wanted})["answer"]
+        page = client.query({"list": wanted}).answer
         yield from page["jobs"]
 
 
@@ -48,7 +48,7 @@ def main() -> None:
     options = parser.parse_args()
     user = options.folder.resolve().name
     try:
-        client = Client(options.servers.split(","), options.folder)
+        client = Client.from_profile(options.folder / "profile.toml", options.servers.split(","))
         if options.verb == "submit":
             print(submit(client, user, options.command, options.cores, options.memory_mib))
         elif options.verb == "wait":
@@ -56,7 +56,7 @@ def main() -> None:
         else:
             for job in listed(client, options.user or user, options.state):
                 print(json.dumps(job))
-    except (Refused, OSError, LookupError) as error:
+    except (Error, OSError, LookupError, ValueError) as error:
         sys.exit(f"jobs.py: {error}")
 
 

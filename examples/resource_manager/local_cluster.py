@@ -10,7 +10,7 @@ import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
-from varve_client import Client
+from varve import Client
 
 HOSTS = ["a.localhost", "b.localhost", "c.localhost"]
 SMALL_LOG = '[log]\nsegment_bytes = "4MiB"\ndisk_reserve_bytes = "1MiB"\nprepared_segments = 1\n'
@@ -62,7 +62,7 @@ class LocalCluster:
                     ",".join(self.servers), self.home / "cluster" / name, *options)
 
     def client(self, name: str) -> Client:
-        return Client(self.servers, self.home / "cluster" / name)
+        return Client.from_profile(self.home / "cluster" / name / "profile.toml")
 
     def leader(self) -> str:
         """Waits until both other servers could take over."""

@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-from varve_client import Client, Json, Refused
+from varve import Client, Error, Json
 
 Running = dict[tuple[int, int], "subprocess.Popen[bytes] | None"]  # by job and attempt
 CANNOT_START = 127
@@ -26,8 +26,8 @@ def start(job: Json) -> "subprocess.Popen[bytes] | None":
 
 def work(client: Client, name: str, pause_s: float, running: Running) -> None:
     """Returns when the worker has lost its lease."""
-    while (reply := client.call({}))["code"] == 0:
-        for job in reply["answer"]["jobs"]:
+    while (reply := client.call({})).code == 0:
+        for job in reply.answer["jobs"]:
             if (job["id"], job["attempt"]) not in running:
                 running[job["id"], job["attempt"]] = start(job)
         heartbeat_at = time.monotonic() + pause_s
@@ -49,7 +49,8 @@ def main() -> None:
     parser.add_argument("--lease-s", type=float, default=10)
     options = parser.parse_args()
     name = options.folder.resolve().name
-    client = Client(options.servers.split(","), options.folder, math.inf, options.lease_s / 4)
+    client = Client.from_profile(options.folder / "profile.toml", options.servers.split(","),
+                                 patience_s=math.inf, attempt_s=options.lease_s / 4)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     while True:
         running: Running = {}
@@ -58,8 +59,8 @@ def main() -> None:
                                         "memoryMib": options.memory_mib,
                                         "leaseMs": int(options.lease_s * 1000)}})
             work(client, name, options.lease_s / 20, running)
-        except Refused as refusal:
-            sys.exit(f"worker.py: {refusal}")
+        except Error as error:
+            sys.exit(f"worker.py: {error}")
         finally:  # other workers get these jobs
             for process in filter(None, running.values()):
                 process.kill()

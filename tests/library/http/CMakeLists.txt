@@ -31,6 +31,8 @@ set_tests_properties(http.interface http.the_managers_demo_finishes_each_job PRO
   RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 600)
 set_tests_properties(http.interface PROPERTIES LABELS thread)
 add_dependencies(tests_thread varve manager plain-server)
+set_tests_properties(http.the_managers_demo_finishes_each_job PROPERTIES
+  ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/build/python)
 varve_long_under_sanitizers(http.the_managers_demo_finishes_each_job)
 
 add_test(NAME http.public_tools

@@ -2,19 +2,23 @@
 import dataclasses
 import http.client
 import json
+import os
 import shutil
 import signal
+import socket
+import ssl
 import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
-EXAMPLE = Path(__file__).resolve().parents[3] / "examples/resource_manager"
-sys.path.append(str(EXAMPLE))
+TOP = Path(__file__).resolve().parents[3]
+EXAMPLE = TOP / "examples/resource_manager"
+os.environ["PYTHONPATH"] = str(TOP / "build/python")  # of python/setup, for the workers
+sys.path += [str(EXAMPLE), os.environ["PYTHONPATH"]]
 
 from local_cluster import HOSTS, LocalCluster  # noqa: E402
-from varve_client import Client  # noqa: E402
 
 PATIENCE_S = 120  # only a failure takes that long
 
@@ -47,8 +51,8 @@ def head(route, *lines, method="POST", version="1.1"):
 class Link:
     """One connection. It never retries, and never connects again."""
 
-    def __init__(self, socket):
-        self.socket = socket
+    def __init__(self, stream):
+        self.socket = stream
 
     def send(self, route, body, *lines, **options):
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
@@ -109,11 +113,17 @@ class ClusterTest(unittest.TestCase):
                 log = (cls.home / f"{host}.log").read_text(errors="replace")
                 raise AssertionError(f"{host} has ended with {status}:\n{log[-10_000:]}")
 
+    def tls(self, name):
+        folder = self.home / "cluster" / name
+        context = ssl.create_default_context(cafile=folder / "authorities.pem")
+        context.load_cert_chain(folder / "client.pem", folder / "client.key")
+        return context
+
     def link(self, name="ann", host=HOSTS[0]):
-        client = Client([self.cluster.servers[HOSTS.index(host)]], self.home / "cluster" / name,
-                        attempt_s=PATIENCE_S)
-        self.addCleanup(client.close)
-        return Link(client.connect().sock)
+        port = int(self.cluster.servers[HOSTS.index(host)].split(":")[1])
+        plain = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return Link(self.enterContext(self.tls(name).wrap_socket(plain, server_hostname=host)))
 
     def ok(self, response):
         self.assertEqual(response.status, 200, response)

@@ -21,7 +21,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness import EXAMPLE, HOSTS, PATIENCE_S, Client, ClusterTest, Link, eventually, head, main
+from harness import EXAMPLE, HOSTS, PATIENCE_S, ClusterTest, Link, eventually, head, main
 
 VARVE, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:4])
 MIB = 1 << 20
@@ -436,16 +436,10 @@ class WithSchema(ClusterTest):
             plain.sendall(head("call"))
             eventually(have_grown)
 
-    def test_the_python_client_refuses_a_revoked_host(self):
+    def test_a_clients_ca_file_has_each_authority_and_no_list(self):
         copy = self.home / "copy"  # the servers hear nothing of it
         shutil.copytree(self.home / "cluster", copy, ignore=shutil.ignore_patterns("data"))
-        old, good = (Client([server], copy / "ann", 0) for server in self.cluster.servers[:2])
-        old.query(NO_JOB)
         self.cluster.varve("cluster", "revoke", "--dir", copy, HOSTS[0])
-        for client in (old, Client(old.servers, copy / "ann", 0)):
-            self.assertRaisesRegex(TimeoutError, "revoked", client.query, NO_JOB)
-        good.query(NO_JOB)
-        good.close()
         self.cluster.varve("cluster", "change-ca", "--dir", copy)
         for name, lists in (("ca.pem", 0), ("authorities.pem", 1)):
             store = ssl.create_default_context(cafile=copy / "ann" / name).cert_store_stats()

@@ -72,7 +72,7 @@ class PublicTools(ClusterTest):
 
         def post(route, body, **parameters):
             module, model = routes[route]
-            with Client(self.url, verify_ssl=self.cluster.client("ann").tls) as client:
+            with Client(self.url, verify_ssl=self.tls("ann")) as client:
                 reply = module.sync(client=client, body=model.from_dict(body), **parameters)
             self.assertEqual(reply.additional_properties, {})
             return reply.to_dict()

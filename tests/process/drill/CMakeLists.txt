@@ -14,7 +14,7 @@ add_test(NAME drill.restore_to_the_same_nodes
   COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/same_nodes.py
           $<TARGET_FILE_DIR:varve> $<TARGET_FILE:kv> unused)
 set(modules ${CMAKE_CURRENT_SOURCE_DIR}/../service ${CMAKE_CURRENT_SOURCE_DIR}/../life
-  ${PROJECT_SOURCE_DIR}/examples/resource_manager)
+  ${PROJECT_SOURCE_DIR}/examples/resource_manager ${PROJECT_SOURCE_DIR}/build/python)
 list(JOIN modules : modules)
 set_tests_properties(drill.restore_to_the_same_nodes PROPERTIES ENVIRONMENT PYTHONPATH=${modules}
   RESOURCE_LOCK usual_ports SKIP_REGULAR_EXPRESSION "there is no promtool" TIMEOUT 900 LABELS long)

@@ -16,7 +16,7 @@ from typing import Any
 import formats
 from checks import PATIENCE_S, eventually, expect
 from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
-from varve_client import Client, Refused
+from varve import Client, Error
 
 RULES = Path(__file__).resolve().parents[3] / "packaging/varve-alerts.yml"
 PROMTOOL = shutil.which("promtool", path=f"{os.environ['PATH']}:{Path.home()}/.cache/varve/bin")
@@ -69,11 +69,13 @@ class Writer:
         number = 0
         while not self.is_over.wait(0.05):
             number += 1
-            client = Client([self.servers[number % len(self.servers)]], CLIENT, 0, 1)
+            client = Client.from_profile(CLIENT / "profile.toml",
+                                         [self.servers[number % len(self.servers)]],
+                                         patience_s=0, attempt_s=1)
             try:
                 client.submit({"put": {"key": f"key{number}", "value": "v"}})
                 self.acknowledged.append(f"key{number}")
-            except (Refused, TimeoutError):
+            except Error:
                 pass
             client.close()
 
@@ -149,10 +151,10 @@ class SameNodes(Stage):
             left = (directory / old.rsplit("/", 1)[1]).rglob("*")
             self.assertEqual([path for path in left if path.is_file()], [])
         eventually(expect_no_alert)
-        reader = Client(servers, CLIENT, PATIENCE_S)
+        reader = Client.from_profile(CLIENT / "profile.toml", servers, patience_s=PATIENCE_S)
         self.addCleanup(reader.close)
         for key in in_backup + writer.acknowledged[lost_on_purpose:]:
-            self.assertEqual(reader.query({"get": key}).get("data"), "v", key)
+            self.assertEqual(reader.query({"get": key}).text, "v", key)
         self.varve("submit", *profile_of("anna"), {"put": {"key": "last", "value": "v"}})
 
 

@@ -40,7 +40,7 @@ foreach(kind quorum file shared pair zk)
             ${PROJECT_SOURCE_DIR}/tests/process/service/bugs.py
             $<TARGET_FILE_DIR:varve> $<TARGET_FILE:crew_service> unused Bugs.test_${kind})
   set_tests_properties(life.bugs_${kind} PROPERTIES
-    ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/examples/resource_manager
+    ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/build/python
     RESOURCE_LOCK usual_ports TIMEOUT 300)
 endforeach()
 set_tests_properties(life.bugs_pair life.bugs_zk PROPERTIES LABELS long)  # with ZooKeeper

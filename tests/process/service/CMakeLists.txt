@@ -3,6 +3,7 @@ if(VARVE_SANITIZE OR NOT TARGET manager-history)
   return()
 endif()
 set(modules ${PROJECT_SOURCE_DIR}/tests/process/life:${PROJECT_SOURCE_DIR}/examples/resource_manager)
+string(APPEND modules :${PROJECT_SOURCE_DIR}/build/python)
 set(programs $<TARGET_FILE_DIR:varve> $<TARGET_FILE:manager>)
 set(common ENVIRONMENT PYTHONPATH=${modules} SKIP_RETURN_CODE 77 TIMEOUT 900)
 

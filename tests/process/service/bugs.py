@@ -11,7 +11,7 @@ from pathlib import Path
 from checks import PATIENCE_S, eventually, expect, expect_equal
 from cluster import start_zookeeper
 from stage import ADMIN, HOSTS, Stage, file_of, main, metrics_of
-from varve_client import Client, Refused
+from varve import Client, Refused
 
 WRITERS = ("k0", "k1", "k2")
 ROUND = 200  # requests of each writer
@@ -21,7 +21,7 @@ def client_of(hosts):
     def address_of(host):
         api = tomllib.loads(file_of(host).read_text())["replica"]["api"]
         return f"{host}:{api.rsplit(':', 1)[1]}"
-    return Client([address_of(host) for host in hosts], Path("cluster/anna"))
+    return Client.from_profile("cluster/anna/profile.toml", [address_of(host) for host in hosts])
 
 
 def request(verb, key, rank=0):
@@ -42,13 +42,13 @@ class Bugs(Stage):
         self.addCleanup(client.close)
         for rank in range(self.rank + 1, self.rank + ROUND + 1):
             if rank % 100 != 50:
-                self.assertEqual(client.submit(request("put", key, rank))["code"], 0)
+                self.assertEqual(client.submit(request("put", key, rank)).code, 0)
                 continue
             with self.assertRaises(Refused) as refusal:
                 client.submit(request("bug", "spoilt", rank))
             self.assertEqual(refusal.exception.status, 422)
-            self.assertTrue(refusal.exception.error["skipped"])
-            self.assertFalse(refusal.exception.error["may_have_taken_effect"])
+            self.assertTrue(refusal.exception.skipped)
+            self.assertFalse(refusal.exception.may_have_taken_effect)
 
     def write_a_round(self):
         """Through the leader and the standbys."""
@@ -60,11 +60,11 @@ class Bugs(Stage):
         for host in self.hosts:
             client = client_of([host])
             self.addCleanup(client.close)
-            self.assertEqual(client.query(request("page", ""))["code"], 0)  # there is no fourth key
-            self.assertEqual(client.query(request("page", ""))["data"],
+            self.assertEqual(client.query(request("page", "")).code, 0)  # there is no fourth key
+            self.assertEqual(client.query(request("page", "")).text,
                              "".join(f"{key}={self.rank} " for key in WRITERS))
-            self.assertEqual(client.query(request("rank", "", self.rank - 50))["data"], "")
-            self.assertEqual(client.call(request("", "spoilt"))["code"], 0)  # it has no lease
+            self.assertEqual(client.query(request("rank", "", self.rank - 50)).text, "")
+            self.assertEqual(client.call(request("", "spoilt")).code, 0)  # it has no lease
             self.assertNotRegex(Path(f"{host}.log").read_text(), "differs|not that of|passed over")
 
     def epoch_and_skips(self, host):

@@ -3,14 +3,14 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from checks import PATIENCE_S, eventually, expect, expect_equal
-from varve_client import Client
+from varve import Client
 
 
 class KvWriter:
     """It writes during a `with` block. `folder` is from `varve cluster client`."""
 
     def __init__(self, servers, folder):
-        self.servers, self.folder = servers, folder
+        self.servers, self.profile = servers, folder / "profile.toml"
         self.acknowledged, self.is_over = 0, threading.Event()
 
     def __enter__(self):
@@ -23,14 +23,14 @@ class KvWriter:
             return
         self.writing.result()
         for server in self.servers:
-            reader = Client([server], self.folder, PATIENCE_S)
+            reader = Client.from_profile(self.profile, [server], patience_s=PATIENCE_S)
             for key in map(str, range(self.acknowledged)):
-                expect_equal(reader.query({"get": key})["data"], f"é{key}", f"{key} at {server}")
+                expect_equal(reader.query({"get": key}).text, f"é{key}", f"{key} at {server}")
             reader.close()
         print(f"each host has all {self.acknowledged} acknowledged writes", flush=True)
 
     def write(self):
-        client = Client(self.servers, self.folder, PATIENCE_S)
+        client = Client.from_profile(self.profile, self.servers, patience_s=PATIENCE_S)
         while not self.is_over.wait(0.5):
             key = str(self.acknowledged)
             client.submit({"put": {"key": key, "value": f"é{key}"}})

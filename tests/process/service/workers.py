@@ -18,7 +18,7 @@ import ward as wards
 from checks import PATIENCE_S, Failures, eventually, expect, expect_equal
 from cluster import setting
 from faults import in_new_cluster, isolate, parser_of_programs
-from varve_client import Client
+from varve import Client
 
 SURVIVORS, DEATHS_PER_FAULT = 200, 5
 LEASE_S, HEARTBEAT_S = 10, 2
@@ -41,8 +41,9 @@ class Managers(wards.Ward):
 
     def client(self, name, first_host):
         servers = [setting(host.config, "api") for host in self.hosts]
-        return Client(servers[first_host:] + servers[:first_host], Path("cluster", name),
-                      PATIENCE_S, attempt_s=LEASE_S / 4)
+        return Client.from_profile(Path("cluster", name, "profile.toml"),
+                                   servers[first_host:] + servers[:first_host],
+                                   patience_s=PATIENCE_S, attempt_s=LEASE_S / 4)
 
 
 class Worker(threading.Thread):
@@ -59,7 +60,7 @@ class Worker(threading.Thread):
     def run(self):
         while not self.dies.wait(HEARTBEAT_S):
             sent_at = time.time()
-            if self.client.call({})["code"] != 0:
+            if self.client.call({}).code != 0:
                 return
             self.renewed_at = sent_at
 

@@ -2,6 +2,7 @@
 """images_across_releases.py VARVE MANAGER OLD_VARVE OLD_MANAGER: three hosts with TLS are upgraded,
 rolled back and upgraded again, one by one. Each start loads an image, and no image may become
 corrupt."""
+import json
 import random
 import subprocess
 import sys
@@ -10,7 +11,8 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "examples/resource_manager"))
+TOP = Path(__file__).resolve().parents[3]
+sys.path += [str(TOP / "examples/resource_manager"), str(TOP / "build/python")]
 from local_cluster import HOSTS, LocalCluster  # noqa: E402
 
 
@@ -31,12 +33,18 @@ def wait_until(hosts, is_true):
         time.sleep(0.1)
 
 
+def ask(hosts, verb, message):
+    """With the tool, because the Python package refuses the servers of 0.8.0."""
+    words = [hosts.varve_program, verb, "--json", "--profile", "cluster/ann/profile.toml"]
+    return json.loads(subprocess.run(words, cwd=hosts.home, input=json.dumps(message), text=True,
+                                     stdout=subprocess.PIPE, check=True).stdout)
+
+
 def checkpoint(hosts, jobs):
     """An image has several MiB, because a purge shortens only such a file."""
-    user = hosts.client("ann")
     for _ in range(8):
         jobs.append(random.randbytes(200_000).hex())
-        user.submit({"submit": {"user": "ann", "command": [jobs[-1]]}})
+        ask(hosts, "submit", {"submit": {"user": "ann", "command": [jobs[-1]]}})
     hosts.varve("ha", "checkpoint")
     wait_until(hosts, lambda: has_settled(hosts))
     for image in list(hosts.home.rglob("fsimage_*")):
@@ -61,9 +69,9 @@ def run(hosts, new, old):
             hosts.start(host)
             hosts.leader()
             checkpoint(hosts, jobs)
-        user = hosts.client("ann")
         for number, command in enumerate(jobs, 1):
-            assert user.query({"job": number})["answer"]["jobs"][0]["command"] == [command], number
+            [job] = ask(hosts, "query", {"job": number})["answer"]["jobs"]
+            assert job["command"] == [command], number
     checkpoint(hosts, jobs)
     wait_until(hosts, lambda: all([path.parent.name for path in images_of(hosts, host)]
                                   == ["images"] * 2 for host in HOSTS))

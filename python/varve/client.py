@@ -1,0 +1,105 @@
+"""The four operations of a service."""
+import json
+import os
+import secrets
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any, Self
+
+from varve.connections import Connections
+from varve.errors import Error
+from varve.integers import QUOTED_NUMBER, Types
+from varve.profile import read_profile, servers_of
+from varve.reply import Reply, read_reply
+from varve.retries import Request, Sender
+from varve.tls import Tls
+
+# An object of the program's schema; or the bytes, or the text, for a program without a schema.
+Message = Mapping[str, Any] | bytes | str
+WATCH_WAIT_S = 20
+
+
+def encoded(message: Message) -> bytes:
+    if isinstance(message, bytes):
+        return message
+    return (message if isinstance(message, str) else json.dumps(dict(message))).encode()
+
+
+class Client:
+    """For any number of threads. A request retries at each server in turn, and raises an Error."""
+
+    def __init__(self, servers: Sequence[str], tls: Tls | None = None, *, patience_s: float = 60,
+                 attempt_s: float = 5) -> None:
+        """`servers` are HOST:PORT of `replica.api`. A silent server is left after `attempt_s`."""
+        if isinstance(servers, str) or not servers:
+            raise ValueError("servers: expected a list of HOST:PORT")
+        if not (patience_s >= 0 and 0 < attempt_s <= 86_400):
+            raise ValueError("expected patience_s from 0, and attempt_s above 0 and up to a day")
+        self._connections = Connections(servers, tls)
+        self._sender = Sender(list(servers), self._connections, patience_s, attempt_s)
+        self._types: Types | None = None
+
+    @classmethod
+    def from_profile(cls, path: str | os.PathLike[str] | None = None,
+                     servers: Sequence[str] | None = None, *, patience_s: float = 60,
+                     attempt_s: float = 5) -> Self:
+        """The default path is $VARVE_PROFILE. The default servers are those of `cluster init`."""
+        path = path or os.environ.get("VARVE_PROFILE")
+        if not path:
+            raise ValueError("give the path of a profile, or set VARVE_PROFILE")
+        journal, tls = read_profile(Path(path))
+        return cls(servers or servers_of(journal), tls, patience_s=patience_s, attempt_s=attempt_s)
+
+    def submit(self, transaction: Message) -> Reply:
+        """The transaction takes effect once, however often it is sent."""
+        return self._ask("submit", Request("/v1/submit", encoded(transaction), has_effect=True,
+                                           key=secrets.token_hex(16)))
+
+    def query(self, question: Message, at_least: int | None = None) -> Reply:
+        """The answer shows each acknowledged write; or at least the write with that txid."""
+        bound = "" if at_least is None else f"?at_least={at_least:d}"
+        return self._ask("query", Request(f"/v1/query{bound}", encoded(question)))
+
+    def call(self, message: Message) -> Reply:
+        """The leader answers, and logs nothing. A call may run twice after a failure."""
+        return self._ask("call", Request("/v1/call", encoded(message), has_effect=True))
+
+    def watch(self, question: Message) -> Iterator[Reply]:
+        """The answer now, and again whenever it changes. A watch may skip a state."""
+        body = encoded(question)
+        last = self.query(body)
+        yield last
+        while True:
+            path = f"/v1/query?tag={last.tag}&wait={WATCH_WAIT_S}"
+            reply = self._ask("query", Request(path, body, wait_s=WATCH_WAIT_S))
+            if reply.tag != last.tag:
+                yield reply
+            last = reply
+
+    def close(self) -> None:
+        """Ends the idle connections."""
+        self._connections.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _ask(self, route: str, request: Request) -> Reply:
+        # The first request has no effect, so the client knows its journal before any write.
+        types = self._types or self._fetch_types()
+        headers, body = self._sender.send(request)
+        reply = read_reply(headers, body)
+        if reply.answer and QUOTED_NUMBER.search(body) and not types.unquote(route, reply.answer):
+            try:  # the program has been upgraded
+                self._fetch_types().unquote(route, reply.answer)
+            except Error as error:
+                error.may_have_taken_effect = request.has_effect
+                raise
+        return reply
+
+    def _fetch_types(self) -> Types:
+        _, body = self._sender.send(Request("/v1/openapi.json"))
+        self._types = Types(json.loads(body))
+        return self._types

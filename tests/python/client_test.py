@@ -1,0 +1,279 @@
+#!/usr/bin/env -S python3 -B
+"""client_test.py VARVE KV MANAGER PLAIN_SERVER [CASE]...: the package against real servers."""
+import contextlib
+import http.client
+import http.server
+import json
+import os
+import pickle
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest import mock
+
+from harness import HOSTS, PATIENCE_S, TOP, ClusterTest, eventually, main  # it finds the package
+
+import varve
+from varve.integers import Types
+
+VARVE, KV, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:5])
+
+
+def put(key, value="v"):
+    return {"put": {"key": key, "value": value}}
+
+
+class Proxy(http.server.ThreadingHTTPServer):
+    """Takes plain HTTP, and passes it on with TLS. `pages` replace the next responses to POSTs."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def relay(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            with contextlib.closing(http.client.HTTPConnection("localhost")) as behind:
+                behind.sock = self.server.connect()
+                behind.request(self.command, self.path, body, dict(self.headers))
+                response = behind.getresponse()
+                status, data = response.status, response.read()
+            headers = {name: value for name, value in response.getheaders() if "Varve" in name}
+            if self.command == "POST" and self.server.pages:
+                status, data, headers = self.server.pages.pop(0), b"<html>sorry</html>", {}
+            self.send_response(status)
+            for name, value in (headers | {"Content-Length": len(data)}).items():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(data)
+
+        do_GET = do_POST = relay
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self, connect):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.connect, self.pages = connect, []
+        self.address = f"127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class WithClient(ClusterTest):
+    program = KV
+
+    @classmethod
+    def setUpClass(cls):
+        cls.prepare(VARVE, cls.program, ["ann"])
+        cls.cluster.begin()
+
+    def client(self, servers=None, folder=None, **options):
+        profile = (folder or self.home / "cluster") / "ann/profile.toml"
+        options = {"patience_s": PATIENCE_S} | options
+        return self.enterContext(varve.Client.from_profile(profile, servers, **options))
+
+
+class Requests(WithClient):
+    def proxy(self):
+        proxy = self.enterContext(Proxy(lambda: self.link().socket))
+        self.addCleanup(proxy.shutdown)
+        return proxy
+
+    def test_it_writes_reads_and_watches(self):
+        client = self.client()
+        answers = client.watch({"get": "colour"})
+        self.assertEqual(next(answers).code, 0)
+        written = client.submit(put("colour", "grün\0"))
+        self.assertEqual(next(answers).text, "grün\0")
+        self.assertGreaterEqual(client.query({"get": "colour"}, written.txid).txid, written.txid)
+
+    def test_a_refusal_says_why_and_that_nothing_has_happened(self):
+        with self.assertRaisesRegex(varve.Refused, "kee: the schema has no such field") as caught:
+            self.client().submit({"put": {"kee": "colour"}})
+        error = pickle.loads(pickle.dumps(caught.exception))  # as a pool of processes does
+        self.assertEqual((error.status, error.code, error.may_have_taken_effect),
+                         (400, "invalid_argument", False))
+
+    def test_a_write_behind_the_error_pages_of_a_proxy_takes_effect_once(self):
+        proxy = self.proxy()
+        client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
+        client.submit(put("once"))
+        proxy.pages = [504, 502, 200]
+        self.assertEqual(client.submit({"erase": "once"}).code, 1)  # a second erase would give 0
+        self.assertEqual(proxy.pages, [])
+
+    def test_an_error_after_a_lost_response_says_that_the_write_may_have_taken_effect(self):
+        proxy = self.proxy()
+        client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
+        for ask, message, may in (client.submit, put("a"), True), (client.query, {}, False):
+            proxy.pages = [504, 403]
+            with self.assertRaises(varve.Refused) as caught:
+                ask(message)
+            self.assertIs(caught.exception.may_have_taken_effect, may)
+
+    def test_a_write_is_not_repeated_once_its_key_may_be_forgotten(self):
+        proxy = self.proxy()
+        client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
+        proxy.pages = [504, 504]
+        with mock.patch("varve.retries.KEY_LASTS_S", 0), self.assertRaises(varve.Unavailable):
+            client.submit(put("a"))
+        self.assertEqual(proxy.pages, [504])
+
+    def test_a_write_that_reaches_no_server_has_no_effect(self):
+        proxy = self.proxy()
+        client = varve.Client([proxy.address], patience_s=0, attempt_s=PATIENCE_S)
+        client.query({})
+        client.close()
+        proxy.shutdown()
+        proxy.server_close()
+        with self.assertRaises(varve.Unavailable) as caught:
+            client.submit(put("a"))
+        self.assertFalse(caught.exception.may_have_taken_effect)
+
+    def test_threads_write_exactly_once_through_a_killed_and_a_frozen_leader(self):
+        client, stops = self.client(attempt_s=1), threading.Event()
+        rounds = [0] * 4
+
+        def write(thread):
+            while not stops.is_set():
+                client.submit(put(f"thread{thread}"))
+                self.assertEqual(client.submit({"erase": f"thread{thread}"}).code, 1)
+                rounds[thread] += 1
+
+        def all_go_on():
+            wanted = max(rounds) + 3
+            eventually(lambda: min(rounds) >= wanted or any(one.done() for one in writing))
+
+        with ThreadPoolExecutor(len(rounds)) as threads, contextlib.ExitStack() as at_end:
+            at_end.callback(stops.set)
+            writing = [threads.submit(write, thread) for thread in range(len(rounds))]
+            all_go_on()
+            self.cluster.kill(leader := self.cluster.leader())
+            all_go_on()
+            self.cluster.start(leader)
+            frozen = self.cluster.processes[self.cluster.leader()]
+            frozen.send_signal(signal.SIGSTOP)
+            at_end.callback(frozen.send_signal, signal.SIGCONT)
+            all_go_on()
+        for one in writing:
+            one.result()
+        self.cluster.leader()
+
+    def test_it_refuses_a_host_as_soon_as_its_file_revokes_that_host(self):
+        copy = self.home / "copy"  # the servers hear nothing of it
+        shutil.copytree(self.home / "cluster", copy, ignore=shutil.ignore_patterns("data"))
+        old, good = (self.client([server], copy, patience_s=0, attempt_s=PATIENCE_S)
+                     for server in self.cluster.servers[:2])
+        old.query({})
+        self.cluster.varve("cluster", "revoke", "--dir", copy, HOSTS[0])
+        with self.assertRaisesRegex(varve.Unavailable, "revoked") as caught:
+            old.submit(put("a"))
+        self.assertFalse(caught.exception.may_have_taken_effect)
+        good.query({})
+
+    def test_the_example_of_its_page_runs(self):
+        page = (TOP / "docs/programming/python.md").read_text()
+        example = re.search(r"```python\n(.*?)```", page, re.DOTALL)[1]
+        python = os.environ.get("VARVE_TEST_PYTHON", sys.executable)
+        done = subprocess.run([python, "-c", example.replace("billing", "ann")], cwd=self.home,
+                              capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual((done.stdout, done.stderr), ("green\ngreen\nred\n", ""))
+
+    def test_a_wrong_file_or_address_is_named_at_once(self):
+        folder = self.home / "cluster/ann"
+        pem, key, authorities = (folder / name
+                                 for name in ("client.pem", "client.key", "authorities.pem"))
+        for text, *words in (
+                ("must be on loopback", ["host.example:1"]), ("HOST:PORT", "localhost:1"),
+                ("HOST:PORT", ["https://localhost:1"]), ("HOST:PORT", ["localhost"]),
+                ("authorities .*client.key", ["localhost:1"], varve.Tls(pem, key, key)),
+                ("with its key .*client.pem", ["localhost:1"], varve.Tls(pem, pem, authorities))):
+            self.assertRaisesRegex(ValueError, text, varve.Client, *words)
+        saved = folder / "saved.toml"
+        saved.write_text((folder / "profile.toml").read_text(), "utf-8-sig", newline="\r\n")
+        self.enterContext(varve.Client.from_profile(saved)).query({})
+        saved.write_text((folder / "profile.toml").read_text(), "utf-16")
+        self.assertRaisesRegex(ValueError, "saved.toml.*UTF-8", varve.Client.from_profile, saved)
+
+
+class Changes(WithClient):
+    def test_it_follows_a_change_of_the_ca(self):
+        client = self.client()
+        for stage in ["trust"], ["sign", "--new-keys"], ["finish"]:
+            client.submit(put(stage[0]))
+            self.cluster.varve("cluster", "change-ca", "--stage", *stage)
+            self.stop(*HOSTS)  # no open connection can hide an old certificate
+            self.cluster.start(*HOSTS)
+        self.assertEqual(client.query({"get": "trust"}).code, 1)
+
+    def test_it_keeps_its_certificate_while_the_new_files_do_not_fit(self):
+        client, key = self.client(), self.home / "cluster/ann/client.key"
+        self.addCleanup(key.write_bytes, key.read_bytes())
+        key.write_text("half written")
+        with self.assertLogs("varve", "WARNING"):
+            client.query({})
+
+    def test_it_tells_of_a_restore(self):
+        client = self.client()
+        client.submit(put("saved"))
+        self.cluster.varve("backup", self.home / "backup")
+        client.submit(put("lost"))
+        self.stop(*HOSTS)
+        for host in HOSTS:
+            shutil.rmtree(self.home / "cluster" / host / "data")
+        self.cluster.start(*HOSTS)
+        eventually(lambda: all("waiting" in (self.home / f"{host}.log").read_text()[-400:]
+                               for host in HOSTS))
+        journal = re.search('"(quorum.*)"', (self.home / "cluster/profile.toml").read_text())[1]
+        self.cluster.varve("restore", self.home / "backup", journal)
+        self.cluster.leader()
+        with self.assertRaises(varve.JournalChanged) as caught:
+            client.submit(put("late"))
+        self.assertFalse(caught.exception.may_have_taken_effect)
+        fresh = self.client()
+        self.assertEqual([fresh.query({"get": key}).code for key in ("saved", "lost", "late")],
+                         [1, 0, 0])
+
+
+class Integers(WithClient):
+    program = MANAGER
+
+    def test_it_takes_integers_of_64_bits_by_the_servers_own_document(self):
+        client = self.client()
+        self.assertEqual(client.query({"job": 2**64 - 1}).answer["jobs"], [])
+        number = int(client.submit({"submit": {"user": "ann", "command": [str(2**60)]}}).text)
+        [job] = client.query({"job": number}).answer["jobs"]
+        self.assertEqual((job["id"], job["command"]), (number, [str(2**60)]))
+        document = self.link().write(b"GET /v1/openapi.json HTTP/1.1\r\n\r\n").receive().body
+        types = Types(json.loads(document))
+        job |= {"id": str(2**64 - 1), "submittedUs": str(-2**63)}
+        self.assertTrue(types.unquote("query", {"jobs": [job]}))
+        self.assertEqual((job["id"], job["submittedUs"], job["command"]),
+                         (2**64 - 1, -2**63, [str(2**60)]))
+        self.assertFalse(types.unquote("query", {"jobs": [{"newField": "1"}]}))
+
+
+class WithoutSchema(WithClient):
+    program = PLAIN_SERVER
+
+    def test_it_sends_and_gets_bytes(self):
+        client, data = self.client(), bytes(range(256))
+        answers = client.watch(b"")
+        next(answers)
+        self.assertEqual(client.submit(data).code, 256)
+        self.assertEqual(next(answers).data, data)
+        self.assertEqual(client.call("é").text, "é")
+
+
+class Version(unittest.TestCase):
+    def test_the_package_has_the_version_of_the_project(self):
+        version = re.search('VARVE_VERSION (".*")', (TOP / "include/varve/version.h").read_text())
+        self.assertIn(f"\nversion = {version[1]}\n", (TOP / "python/pyproject.toml").read_text())
+
+
+if __name__ == "__main__":
+    main(sys.argv[5:])
