@@ -187,7 +187,9 @@ def port_is_closed(ward: Ward, host: Host) -> Iterator[None]:
 
 @contextlib.contextmanager
 def all_ports_are_closed(ward: Ward, _host: Host) -> Iterator[None]:
-    with dropping(*(f"tcp dport {port_of(host.address)}" for host in ward.hosts)):
+    """Only for the hosts. The tools get through, and must still show the fault."""
+    with dropping(*(f"meta skuid {ward.user} tcp dport {port_of(host.address)}"
+                    for host in ward.hosts)):
         eventually(lambda: ward.varve("ha status", status=1))
         yield
 
