@@ -16,6 +16,18 @@ namespace {
 
 constexpr std::uint32_t kRecordsSection = 1;
 
+thread_local const JavaMachine* running_machine = nullptr;
+
+class Running {
+ public:
+  explicit Running(const JavaMachine* machine) : before_(std::exchange(running_machine, machine)) {}
+  ~Running() { running_machine = before_; }
+  Running(const Running&) = delete;
+
+ private:
+  const JavaMachine* const before_;
+};
+
 // Some functions of a state machine can fail only by an exception.
 template <typename T>
 T or_throw(const JavaCall& call, Result<T> result) {
@@ -76,10 +88,20 @@ JavaMachine::JavaMachine(SharedObject callbacks, std::string_view traits, std::s
   versions_.oldest = static_cast<std::uint32_t>(in.number());
   versions_.newest = static_cast<std::uint32_t>(in.number());
   validates_ = in.number() != 0;
+  if (in.number() != 0)
+    submitter_rule_.emplace(*this, [this](const std::string& name, Bytes bytes) -> Result<void> {
+      TRY(JavaCall(*callbacks_).invoke(check_submitter_, std::string_view(name), as_text(bytes)));
+      return ok();
+    });
   has_views_ = in.number() != 0;
   has_maps_ = in.number() != 0;
   checksum_names_ = in.texts();
   CHECK(in.is_complete(), traits.size());
+}
+
+Result<const JavaMachine*> JavaMachine::of_this_thread() {
+  if (running_machine != nullptr) return running_machine;
+  return fail(ErrorCode::kRefused, "no replica runs a transaction or a query on this thread");
 }
 
 Result<void> JavaMachine::validate(Bytes transaction) const {
@@ -88,6 +110,7 @@ Result<void> JavaMachine::validate(Bytes transaction) const {
 }
 
 Reply JavaMachine::apply(TxId txid, Bytes transaction) {
+  const Running running(this);
   JavaCall call(*callbacks_);
   const std::string_view bytes = as_text(transaction);
   const auto number = static_cast<jlong>(txid.value);
@@ -101,6 +124,7 @@ Reply JavaMachine::apply(TxId txid, Bytes transaction) {
 }
 
 void JavaMachine::upgrade(std::uint32_t to) {
+  const Running running(this);
   JavaCall call(*callbacks_);
   or_throw_after_undo(call, call.invoke(upgrade_, static_cast<jint>(to)));
 }
@@ -143,6 +167,7 @@ std::shared_ptr<const StateView> JavaMachine::view_from(const JavaMethod& method
 }
 
 Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
+  const Running running(this);
   const Result<SharedObject>& object = static_cast<const JavaView&>(view).object;
   JavaCall call(*callbacks_);
   const Result<jobject> reply =

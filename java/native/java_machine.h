@@ -9,12 +9,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "java/native/java_call.h"
+#include "varve/calls.h"
 #include "varve/state_machine.h"
 
 namespace varve::java {
@@ -29,6 +31,9 @@ class JavaMachine final : public StateMachine {
  public:
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
+
+  // The machine whose transaction or query runs on this thread.
+  static Result<const JavaMachine*> of_this_thread();
 
   SchemaInfo schema() const override { return {.name = name_}; }
   Versions versions() const override { return versions_; }
@@ -65,12 +70,14 @@ class JavaMachine final : public StateMachine {
   bool has_views_ = false;
   bool has_maps_ = false;
   std::vector<std::string> checksum_names_;
+  std::optional<SubmitterRule<>> submitter_rule_;
 
   std::mutex loading_;
   std::uint32_t next_chunk_ = 0;                       // under loading_
   std::map<std::uint32_t, std::string> early_chunks_;  // under loading_
 
   const JavaMethod validate_{"validate", "([B)V"};
+  const JavaMethod check_submitter_{"checkSubmitter", "([B[B)V"};
   const JavaMethod use_version_{"useVersion", "(I)V"};
   const JavaMethod apply_{"apply", "(IJI)[B"};
   const JavaMethod apply_large_{"applyLarge", "(IJ[B)[B"};

@@ -11,9 +11,11 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "java/native/java_machine.h"
 #include "java/native/named_options.h"
 #include "java/native/native_methods.h"
 #include "java/native/session.h"
+#include "varve/timers.h"
 
 namespace varve::java {
 namespace {
@@ -84,6 +86,20 @@ NATIVE(jlong, create) {
 NATIVE(jbyteArray, callerOfQuery) {
   return answer_or_throw<jbyteArray>(env, kVarveException,
                                      [] { return Result<std::string>(caller_of_query()); });
+}
+
+NATIVE(jbyteArray, submitter) {
+  return answer_or_throw<jbyteArray>(env, kVarveException, []() -> Result<std::string> {
+    ASSIGN_OR_RETURN(const JavaMachine* machine, JavaMachine::of_this_thread());
+    return submitter_of(*machine);
+  });
+}
+
+NATIVE(jlong, transactionTime) {
+  return answer_or_throw<jlong>(env, kVarveException, []() -> Result<std::uint64_t> {
+    ASSIGN_OR_RETURN(const JavaMachine* machine, JavaMachine::of_this_thread());
+    return static_cast<std::uint64_t>(transaction_time(*machine).time_since_epoch().count());
+  });
 }
 
 NATIVE(void, startReplica, jlong handle, jbyteArray options, jobject callbacks, jbyteArray traits,

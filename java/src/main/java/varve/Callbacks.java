@@ -1,6 +1,7 @@
 package varve;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Collections.emptySet;
 import static java.util.Collections.singleton;
 
@@ -58,7 +59,11 @@ final class Callbacks extends Peer {
     return out.text(machine.getClass().getName().replaceFirst(".*\\.", ""))
         .number(Math.max(oldest, 0))
         .number(Math.max(newest, 0))
-        .flag(maps != null ? maps.validates() : overrides("validate", ByteBuffer.class))
+        .flag(
+            maps != null
+                ? maps.overrides("validate", byte[].class)
+                : overrides("validate", ByteBuffer.class))
+        .flag(maps != null && maps.overrides("checkSubmitter", String.class, byte[].class))
         .flag(overrides("view"))
         .flag(maps != null)
         .list(maps != null ? maps.names() : ofPlain, out::text)
@@ -79,6 +84,10 @@ final class Callbacks extends Peer {
       session.refusals.keep(Throwables.idOf(false, transaction), "validate()", thrown);
       throw thrown;
     }
+  }
+
+  void checkSubmitter(byte[] submitter, byte[] transaction) throws Exception {
+    maps.checkSubmitter(new String(submitter, UTF_8), transaction);
   }
 
   /** After an exception the next call that needs the version tries again, and fails. */

@@ -1,8 +1,12 @@
 package varve;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * A state machine that is its maps and its {@link #apply(long, byte[])}. Varve supplies the images,
@@ -43,7 +48,7 @@ public abstract class MapState implements StateMachine {
   private static final int MAPS_MAX = 200; // the engine notes a checksum of each
 
   final UndoLog undoLog = new UndoLog();
-  private final Map<String, StateMap<?, ?>> maps = new TreeMap<>();
+  private final Map<String, StoredMap<?>> maps = new TreeMap<>();
   private final ThreadLocal<Frozen> queried = new ThreadLocal<>();
   private volatile BooleanSupplier hasReplica; // null: it has never had one
   private volatile int version;
@@ -68,12 +73,34 @@ public abstract class MapState implements StateMachine {
                   + " 64 letters, digits and underscores",
               name, MAPS_MAX));
     }
-    if (hasReplica != null || caller != null) {
-      throw new IllegalStateException("declare the map \"" + name + "\" before the start");
-    }
-    StateMap<K, V> map = new StateMap<>(this, name, keys, values, new Tree<>(ByteKeys.NONE));
+    checkIsBeforeStart("the map \"" + name + "\"");
+    StoredMap<V> map = new StoredMap<>(this, name, keys, values);
     maps.put(name, map);
-    return map;
+    return new StateMap<>(map, StoredMap.PRIMARY, keys);
+  }
+
+  /**
+   * Declares an index of a map. Its keys are the function's result, and then the entry's own key.
+   * Varve keeps the index up to date, and makes it anew at each load, so a later build may add or
+   * drop it. See also {@link StateMap#startingWith}.
+   *
+   * @param keyOf depends on nothing but the value. Its result null leaves the entry out
+   */
+  protected final <I, K, V> StateMap<CompoundKey<I, K>, V> index(
+      StateMap<K, V> map, Codec<I> keys, Function<? super V, ? extends I> keyOf) {
+    checkIsBeforeStart("an index");
+    if (maps.get(map.stored.name) != map.stored || !map.isWhole() || !map.isEmpty()) {
+      throw new IllegalArgumentException("an index needs an empty map of this state, from map()");
+    }
+    Codec<CompoundKey<I, K>> both = CompoundKey.codec(keys, map.keys);
+    Objects.requireNonNull(keyOf, "keyOf");
+    int tree =
+        map.stored.addIndex(
+            value -> {
+              I key = keyOf.apply(value);
+              return key == null ? null : StoredMap.encode(keys, key);
+            });
+    return new StateMap<>(map.stored, tree, both);
   }
 
   /** Changes the maps. It has the duties of {@link StateMachine#apply}. */
@@ -81,6 +108,36 @@ public abstract class MapState implements StateMachine {
 
   /** As {@link StateMachine#validate}. It cannot read the maps. */
   protected void validate(byte[] transaction) throws Exception {}
+
+  /**
+   * Refuses a client's transaction by an exception, after {@link #validate} and with its duties. A
+   * transaction that a replica submits itself always passes.
+   *
+   * @param submitter the name in the client's certificate; empty without TLS
+   */
+  protected void checkSubmitter(String submitter, byte[] transaction) throws Exception {}
+
+  /**
+   * For {@code apply}: the name in the certificate of the transaction's submitter. It is empty
+   * without TLS, for a replica's own process, without a replica, and before the log has feature
+   * version 6. A query has {@link View#caller}.
+   */
+  protected final String submitter() {
+    checkIsInTransaction("submitter()");
+    return hasReplica == null ? "" : new String(StateMachines.unchecked(Native::submitter), UTF_8);
+  }
+
+  /**
+   * For {@code apply}: the leader's wall clock when it wrote this transaction. It is equal at each
+   * replay. A query gets the time of the last transaction. Without a replica it is the epoch.
+   */
+  protected final Instant transactionTime() {
+    if (queried.get() == null) {
+      checkIsInTransaction("transactionTime()");
+    }
+    long micros = hasReplica == null ? 0 : StateMachines.unchecked(Native::transactionTime);
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
+  }
 
   /**
    * Answers a question, as {@link View#query}. Here the maps show the state of one txid, and refuse
@@ -149,7 +206,7 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void reset() {
-    maps.values().forEach(StateMap::forget);
+    maps.values().forEach(StoredMap::forget);
     finishLoad();
   }
 
@@ -159,8 +216,8 @@ public abstract class MapState implements StateMachine {
     mapOfEntry(entry).load(entry);
   }
 
-  StateMap<?, ?> mapOfEntry(MapRecord entry) {
-    StateMap<?, ?> map = maps.get(entry.map);
+  StoredMap<?> mapOfEntry(MapRecord entry) {
+    StoredMap<?> map = maps.get(entry.map);
     if (map == null) {
       throw new IllegalArgumentException(
           String.format(
@@ -189,7 +246,7 @@ public abstract class MapState implements StateMachine {
   @Override
   public final long checksum() {
     long sum = 0;
-    for (StateMap<?, ?> map : maps.values()) {
+    for (StoredMap<?> map : maps.values()) {
       sum += map.checksum() * (2L * map.name.hashCode() + 1);
     }
     return sum;
@@ -204,10 +261,10 @@ public abstract class MapState implements StateMachine {
     maps.values().forEach(map -> out.putLong(map.checksum()));
   }
 
-  boolean validates() {
+  boolean overrides(String method, Class<?>... parameters) {
     for (Class<?> type = getClass(); type != MapState.class; type = type.getSuperclass()) {
       try {
-        type.getDeclaredMethod("validate", byte[].class);
+        type.getDeclaredMethod(method, parameters);
         return true;
       } catch (NoSuchMethodException e) {
         continue;
@@ -229,7 +286,7 @@ public abstract class MapState implements StateMachine {
     if (hasReplica != null) {
       return hasReplica.getAsBoolean() ? "this MapState belongs to another replica" : null;
     }
-    for (StateMap<?, ?> map : maps.values()) {
+    for (StoredMap<?> map : maps.values()) {
       if (!map.isEmpty()) {
         return "the map \"" + map.name + "\" has entries that are in no log: put them in apply()";
       }
@@ -248,7 +305,7 @@ public abstract class MapState implements StateMachine {
   }
 
   /** The map as this thread may see it. */
-  <K, V> StateMap<K, V> visible(StateMap<K, V> map) {
+  <V> StoredMap<V> visible(StoredMap<V> map) {
     if (caller == Thread.currentThread()) {
       return map;
     }
@@ -267,11 +324,11 @@ public abstract class MapState implements StateMachine {
   }
 
   @SuppressWarnings("unchecked")
-  <K, V> StateMap<K, V> find(StateMap<K, V> map, View view) {
+  <V> StoredMap<V> find(StoredMap<V> map, View view) {
     if (!(view instanceof Frozen) || ((Frozen) view).state != this) {
       throw new IllegalArgumentException("the view is of another state than the map");
     }
-    return (StateMap<K, V>) ((Frozen) view).copies.get(map.name);
+    return (StoredMap<V>) ((Frozen) view).copies.get(map.name);
   }
 
   boolean isRebuilding() {
@@ -285,6 +342,18 @@ public abstract class MapState implements StateMachine {
     return result;
   }
 
+  private void checkIsBeforeStart(String what) {
+    if (hasReplica != null || caller != null) {
+      throw new IllegalStateException("declare " + what + " before the start");
+    }
+  }
+
+  private void checkIsInTransaction(String method) {
+    if (caller != Thread.currentThread() || isRebuilding) {
+      throw new IllegalStateException(method + " has no result here: call it in apply()");
+    }
+  }
+
   private <T> T transact(Callable<T> method) {
     hasUndone = false;
     undoLog.begin();
@@ -293,7 +362,7 @@ public abstract class MapState implements StateMachine {
     } catch (OutOfMemoryError lack) {
       throw lack; // it is no fault of the transaction
     } catch (Throwable thrown) {
-      maps.values().forEach(StateMap::dropLoans);
+      maps.values().forEach(StoredMap::dropLoans);
       if (undoLog.undo()) {
         finishLoad();
         hasUndone = true;
@@ -309,7 +378,7 @@ public abstract class MapState implements StateMachine {
     isRebuilding = rebuilds;
     try {
       T result = method.call();
-      maps.values().forEach(StateMap::settle);
+      maps.values().forEach(StoredMap::settle);
       return result;
     } catch (Exception e) {
       throw Throwables.unchecked(e);
@@ -343,7 +412,7 @@ public abstract class MapState implements StateMachine {
   private final class Frozen implements View {
     final MapState state = MapState.this;
     final int version = version();
-    final Map<String, StateMap<?, ?>> copies = new HashMap<>();
+    final Map<String, StoredMap<?>> copies = new HashMap<>();
 
     Frozen() {
       maps.forEach((name, map) -> copies.put(name, map.freeze()));

@@ -42,6 +42,12 @@ final class Native {
   /** Precondition: this thread runs a query. */
   static native byte[] callerOfQuery() throws VarveException;
 
+  /** These two fail unless the native library runs a transaction or a query on this thread. */
+  static native byte[] submitter() throws VarveException;
+
+  /** In microseconds since 1970. */
+  static native long transactionTime() throws VarveException;
+
   static native Object view(long handle, boolean latest, long txid, long withinMs)
       throws VarveException;
 

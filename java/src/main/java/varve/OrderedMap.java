@@ -27,6 +27,11 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
   /** Returns the keys as they are now, and hands out no value. */
   abstract Iterable<K> walkKeys();
 
+  /** False: size() must count. A stream of the first entries must not pay for that. */
+  boolean knowsSize() {
+    return true;
+  }
+
   /** Returns the entries from this key on, as they are now. */
   public Iterable<Map.Entry<K, V>> from(K first) {
     return walk(Objects.requireNonNull(first), SimpleImmutableEntry::new);
@@ -83,12 +88,17 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
 
       @Override
       public Spliterator<V> spliterator() {
-        return Spliterators.spliterator(iterator(), size(), ORDERED);
+        return split(iterator(), ORDERED);
       }
 
       @Override
       public int size() {
         return OrderedMap.this.size();
+      }
+
+      @Override
+      public boolean isEmpty() {
+        return OrderedMap.this.isEmpty();
       }
 
       @Override
@@ -98,6 +108,12 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
     };
   }
 
+  private <T> Spliterator<T> split(Iterator<T> items, int traits) {
+    return knowsSize()
+        ? Spliterators.spliterator(items, size(), traits)
+        : Spliterators.spliteratorUnknownSize(items, traits);
+  }
+
   private <T> Iterator<T> entries(Function<Map.Entry<K, V>, T> shown) {
     return new Remover<Map.Entry<K, V>, T>(walk(null, Setter::new), Map.Entry::getKey, shown);
   }
@@ -105,12 +121,17 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
   private abstract class Part<T> extends AbstractSet<T> {
     @Override
     public Spliterator<T> spliterator() {
-      return Spliterators.spliterator(iterator(), size(), ORDERED | DISTINCT);
+      return split(iterator(), ORDERED | DISTINCT);
     }
 
     @Override
     public int size() {
       return OrderedMap.this.size();
+    }
+
+    @Override
+    public boolean isEmpty() {
+      return OrderedMap.this.isEmpty();
     }
 
     @Override

@@ -1,50 +1,62 @@
 package varve;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static varve.KeyRange.NO_BYTES;
 
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.NoSuchElementException;
 import java.util.function.BiFunction;
 
 /**
- * A map of a {@link MapState}. It stores bytes, in the order of the keys' bytes. Neither keys nor
- * values may be null. An iterator shows the map as it was when the iterator was made.
+ * A map of a {@link MapState}, an index of such a map, or a range of either. It stores bytes, in
+ * the order of the keys' bytes. Neither keys nor values may be null. An iterator shows the map as
+ * it was when the iterator was made. {@code size()} of a range counts its entries.
  *
  * <p>Within one transaction a value is an object, as in any map: {@code apps.get(id).attempts++}
- * changes the state. The map encodes such values when the transaction ends. A later change of the
- * object has no effect, and neither has a change in a query.
+ * changes the state. The map encodes such values when the transaction ends, and before each read of
+ * an index. A later change of the object has no effect, and neither has a change in a query.
  *
  * @param <K> the keys
  * @param <V> the values
  */
-public final class StateMap<K, V> extends OrderedMap<K, V> {
-  /** A value that the program has, and may change until the transaction ends. */
-  private static final class Loan<V> {
-    final V value;
-    final byte[] stored;
+public final class StateMap<K, V> extends OrderedMap<K, V> implements NavigableMap<K, V> {
+  final StoredMap<V> stored;
+  final Codec<K> keys;
+  private final int tree;
+  private final byte[] prefix; // the first parts that startingWith() has taken off the keys
+  private final KeyRange range; // of whole keys
 
-    Loan(V value, byte[] stored) {
-      this.value = value;
-      this.stored = stored;
-    }
+  StateMap(StoredMap<V> stored, int tree, Codec<K> keys) {
+    this(stored, tree, keys, NO_BYTES, KeyRange.ALL);
   }
 
-  final String name;
-  private final MapState state;
-  private final Codec<K> keys;
-  private final Codec<V> values;
-  private final Tree<byte[], byte[]> tree;
-  private final Map<byte[], Loan<V>> loans = new TreeMap<>(ByteKeys::compare);
-  private long checksum; // the sum over all entries
-
-  StateMap(MapState state, String name, Codec<K> keys, Codec<V> values, Tree<byte[], byte[]> tree) {
-    this.state = state;
-    this.name = name;
-    this.keys = Objects.requireNonNull(keys, "keys");
-    this.values = Objects.requireNonNull(values, "values");
+  private StateMap(StoredMap<V> stored, int tree, Codec<K> keys, byte[] prefix, KeyRange range) {
+    this.stored = stored;
     this.tree = tree;
+    this.keys = keys;
+    this.prefix = prefix;
+    this.range = range;
+  }
+
+  /**
+   * Returns the entries whose keys begin with this part, by the rest of their keys. For an index
+   * these are the entries with that key of the index, by their own keys.
+   */
+  public static <A, B, V> StateMap<B, V> startingWith(
+      StateMap<CompoundKey<A, B>, V> map, A first) {
+    if (!(map.keys instanceof CompoundKey.Parts)) {
+      throw new IllegalArgumentException("the keys' codec is not from CompoundKey.codec()");
+    }
+    CompoundKey.Parts<A, B> parts = (CompoundKey.Parts<A, B>) map.keys;
+    byte[] part = CompoundKey.join(StoredMap.encode(parts.first, requireNonNull(first)), NO_BYTES);
+    byte[] prefix = map.behindPrefix(part);
+    return new StateMap<>(
+        map.stored, map.tree, parts.second, prefix, map.range.startingWith(prefix));
   }
 
   /**
@@ -52,222 +64,290 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
    * which refuses every change.
    */
   public StateMap<K, V> in(View view) {
-    return state.find(this, view);
-  }
-
-  /** Returns the entry with the lowest key, or null. */
-  public Map.Entry<K, V> firstEntry() {
-    StateMap<K, V> map = visible();
-    return map.tree.first(map.decoding(SimpleImmutableEntry::new));
+    return new StateMap<>(stored.state.find(stored, view), tree, keys, prefix, range);
   }
 
   @Override
   public int size() {
-    return visible().tree.size();
+    Tree<byte[], byte[]> entries = stored.visible().tree(tree);
+    if (range.isAll()) {
+      return entries.size();
+    }
+    int size = 0;
+    for (Iterator<?> all = entries.iterate(range, (key, value) -> key); all.hasNext(); all.next()) {
+      size++;
+    }
+    return size;
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return firstOf(range, (key, value) -> key) == null;
   }
 
   @Override
   public boolean containsKey(Object key) {
-    return key != null && visible().tree.get(bytesOf(key)) != null;
+    byte[] bytes = bytesIfInRange(key);
+    return bytes != null && stored.visible().tree(tree).get(bytes) != null;
   }
 
   @Override
   public V get(Object key) {
-    StateMap<K, V> map = visible();
-    byte[] bytes = key == null ? null : bytesOf(key);
-    byte[] stored = key == null ? null : map.tree.get(bytes);
-    return stored == null ? null : map.lend(bytes, stored);
+    StoredMap<V> map = stored.visible();
+    byte[] bytes = bytesIfInRange(key);
+    byte[] value = bytes == null ? null : map.tree(tree).get(bytes);
+    return value == null ? null : map.lender(tree).apply(bytes, value);
   }
 
+  /** An index refuses that. */
   @Override
   public V put(K key, V value) {
-    checkMayChange();
-    byte[] bytes = bytesOf(Objects.requireNonNull(key, "key"));
-    byte[] stored = encode(values, Objects.requireNonNull(value, "value")).clone();
-    V before = replaceBytes(bytes, stored);
-    if (!Immutables.include(value)) {
-      loans.put(bytes, new Loan<>(value, stored));
+    stored.checkMayChange();
+    if (tree != StoredMap.PRIMARY) {
+      throw new UnsupportedOperationException(
+          "put the value into the map \"" + stored.name + "\", and not into its index");
     }
-    return before;
+    return stored.put(boundOf(key, true), value);
   }
 
+  /** An index removes the entry from its map. */
   @Override
   public V remove(Object key) {
-    checkMayChange();
-    return key == null ? null : replaceBytes(bytesOf(key), null);
+    stored.checkMayChange();
+    byte[] bytes = bytesIfInRange(key);
+    if (bytes != null && tree != StoredMap.PRIMARY) {
+      bytes = stored.tree(tree).get(bytes) == null ? null : CompoundKey.secondOf(bytes);
+    }
+    return bytes == null ? null : stored.replace(bytes, null);
   }
 
   @Override
   public void clear() {
-    checkMayChange();
-    Tree<byte[], byte[]> before = tree.freeze();
-    long checksumBefore = checksum;
-    state.undoLog.beginChange();
-    forget();
-    state.undoLog.endChange(
-        () -> {
-          tree.restore(before);
-          checksum = checksumBefore;
-        });
+    stored.checkMayChange();
+    if (isWhole()) {
+      stored.clear();
+      return;
+    }
+    for (byte[] key : stored.tree(tree).walkRange(range, (key, value) -> key)) {
+      stored.replace(tree == StoredMap.PRIMARY ? key : CompoundKey.secondOf(key), null);
+    }
+  }
+
+  /** Compares the bytes of the keys. */
+  @Override
+  public Comparator<? super K> comparator() {
+    Codec<K> codec = keys;
+    Comparator<K> order =
+        Comparator.comparing(key -> StoredMap.encode(codec, key), ByteKeys::compare);
+    return range.descends ? order.reversed() : order;
+  }
+
+  @Override
+  public Map.Entry<K, V> firstEntry() {
+    return firstEntryOf(range);
+  }
+
+  @Override
+  public Map.Entry<K, V> lastEntry() {
+    return firstEntryOf(range.reversed());
+  }
+
+  @Override
+  public Map.Entry<K, V> ceilingEntry(K key) {
+    return firstEntryOf(range.from(bytesOf(key), true));
+  }
+
+  @Override
+  public Map.Entry<K, V> higherEntry(K key) {
+    return firstEntryOf(range.from(bytesOf(key), false));
+  }
+
+  @Override
+  public Map.Entry<K, V> floorEntry(K key) {
+    return firstEntryOf(range.reversed().from(bytesOf(key), true));
+  }
+
+  @Override
+  public Map.Entry<K, V> lowerEntry(K key) {
+    return firstEntryOf(range.reversed().from(bytesOf(key), false));
+  }
+
+  @Override
+  public K firstKey() {
+    return present(firstKeyOf(range));
+  }
+
+  @Override
+  public K lastKey() {
+    return present(firstKeyOf(range.reversed()));
+  }
+
+  @Override
+  public K ceilingKey(K key) {
+    return firstKeyOf(range.from(bytesOf(key), true));
+  }
+
+  @Override
+  public K higherKey(K key) {
+    return firstKeyOf(range.from(bytesOf(key), false));
+  }
+
+  @Override
+  public K floorKey(K key) {
+    return firstKeyOf(range.reversed().from(bytesOf(key), true));
+  }
+
+  @Override
+  public K lowerKey(K key) {
+    return firstKeyOf(range.reversed().from(bytesOf(key), false));
+  }
+
+  @Override
+  public Map.Entry<K, V> pollFirstEntry() {
+    stored.checkMayChange();
+    K key = firstKeyOf(range);
+    return key == null ? null : new SimpleImmutableEntry<>(key, remove(key));
+  }
+
+  @Override
+  public Map.Entry<K, V> pollLastEntry() {
+    return descendingMap().pollFirstEntry();
+  }
+
+  @Override
+  public StateMap<K, V> descendingMap() {
+    return with(range.reversed());
+  }
+
+  @Override
+  public StateMap<K, V> subMap(K from, boolean fromInclusive, K to, boolean toInclusive) {
+    if (comparator().compare(requireNonNull(from), requireNonNull(to)) > 0) {
+      throw new IllegalArgumentException("the range ends at " + to + ", before its start " + from);
+    }
+    KeyRange tail = range.from(boundOf(from, fromInclusive), fromInclusive);
+    return with(tail.until(boundOf(to, toInclusive), toInclusive));
+  }
+
+  @Override
+  public StateMap<K, V> subMap(K from, K to) {
+    return subMap(from, true, to, false);
+  }
+
+  @Override
+  public StateMap<K, V> headMap(K to, boolean inclusive) {
+    return with(range.until(boundOf(to, inclusive), inclusive));
+  }
+
+  @Override
+  public StateMap<K, V> headMap(K to) {
+    return headMap(to, false);
+  }
+
+  @Override
+  public StateMap<K, V> tailMap(K from, boolean inclusive) {
+    return with(range.from(boundOf(from, inclusive), inclusive));
+  }
+
+  @Override
+  public StateMap<K, V> tailMap(K from) {
+    return tailMap(from, true);
+  }
+
+  @Override
+  public NavigableSet<K> keySet() {
+    return new NavigableKeys<>(this, super.keySet());
+  }
+
+  @Override
+  public NavigableSet<K> navigableKeySet() {
+    return keySet();
+  }
+
+  @Override
+  public NavigableSet<K> descendingKeySet() {
+    return descendingMap().keySet();
   }
 
   @Override
   <T> Iterable<T> walk(K first, BiFunction<K, V, T> make) {
-    StateMap<K, V> map = visible();
-    return map.tree.walk(first == null ? null : bytesOf(first), map.decoding(make));
+    StoredMap<V> map = stored.visible();
+    KeyRange rest = first == null ? range : range.from(bytesOf(first), true);
+    Tree<byte[], byte[]> entries = map.tree(tree);
+    BiFunction<byte[], byte[], V> lender = map.lender(tree);
+    return entries.walkRange(
+        rest, (key, value) -> make.apply(keyOf(key), lender.apply(key, value)));
   }
 
   @Override
   Iterable<K> walkKeys() {
-    return visible().tree.walk(null, (key, stored) -> decode(keys, key));
+    return stored.visible().tree(tree).walkRange(range, (key, value) -> keyOf(key));
   }
 
-  /** Stores the values that the program has changed in place, and ends the loans. */
-  void settle() {
-    if (loans.isEmpty()) {
-      return;
+  @Override
+  boolean knowsSize() {
+    return range.isAll();
+  }
+
+  boolean isWhole() {
+    return tree == StoredMap.PRIMARY && range.isAll();
+  }
+
+  private StateMap<K, V> with(KeyRange other) {
+    return new StateMap<>(stored, tree, keys, prefix, other);
+  }
+
+  private <T> T firstOf(KeyRange some, BiFunction<byte[], byte[], T> make) {
+    Iterator<T> all = stored.visible().tree(tree).iterate(some, make);
+    return all.hasNext() ? all.next() : null;
+  }
+
+  private K firstKeyOf(KeyRange some) {
+    return firstOf(some, (key, value) -> keyOf(key));
+  }
+
+  private Map.Entry<K, V> firstEntryOf(KeyRange some) {
+    StoredMap<V> map = stored.visible();
+    return firstOf(
+        some,
+        (key, value) -> new SimpleImmutableEntry<>(keyOf(key), map.lender(tree).apply(key, value)));
+  }
+
+  private static <K> K present(K key) {
+    if (key == null) {
+      throw new NoSuchElementException("the map is empty");
     }
-    for (Map.Entry<byte[], Loan<V>> entry : loans.entrySet()) {
-      Loan<V> loan = entry.getValue();
-      byte[] now = encode(values, loan.value);
-      if (!Arrays.equals(now, loan.stored)) {
-        now = now.clone();
-        // A newer codec may write the same value in another way. A mere read must change nothing.
-        if (!Arrays.equals(now, encode(values, decode(values, loan.stored)))) {
-          store(entry.getKey(), now);
-        }
-      }
-    }
-    loans.clear();
+    return key;
   }
 
-  /** Before an undo. */
-  void dropLoans() {
-    loans.clear();
+  private K keyOf(byte[] whole) {
+    return StoredMap.decode(
+        keys, prefix.length == 0 ? whole : Arrays.copyOfRange(whole, prefix.length, whole.length));
   }
 
-  void forget() {
-    loans.clear();
-    tree.clear();
-    checksum = 0;
-  }
-
-  long checksum() {
-    settle();
-    return checksum;
-  }
-
-  StateMap<K, V> freeze() {
-    settle();
-    return new StateMap<>(state, name, keys, values, tree.freeze());
-  }
-
-  Iterable<byte[]> records() {
-    settle();
-    byte[] nameBytes = name.getBytes(UTF_8);
-    return tree.walk(null, (key, value) -> MapRecord.encode(nameBytes, key, value));
-  }
-
-  void load(MapRecord record) {
-    check(record);
-    if (set(record.key, record.value) != null) {
-      throw new IllegalArgumentException(
-          "the image has the key \"" + decode(keys, record.key) + "\" of \"" + name + "\" twice");
-    }
-  }
-
-  /** Bytes that the codecs cannot read fail the checkpoint or the load. Any thread may call it. */
-  void check(MapRecord record) {
-    try {
-      decode(keys, record.key);
-      decode(values, record.value);
-    } catch (Exception e) {
-      throw new IllegalArgumentException(
-          "the codecs of the map \"" + name + "\" cannot decode an entry of the image: " + e, e);
-    }
-  }
-
-  private StateMap<K, V> visible() {
-    return tree.isFrozen() ? this : state.visible(this);
-  }
-
-  private void checkMayChange() {
-    if (visible().tree.isFrozen() || state.isRebuilding()) {
-      throw new UnsupportedOperationException(
-          "only apply() and upgradeTo() may change the map \"" + name + "\"");
-    }
-  }
-
-  private <T> BiFunction<byte[], byte[], T> decoding(BiFunction<K, V, T> make) {
-    return (key, stored) -> make.apply(decode(keys, key), lend(key, stored));
-  }
-
-  /** An iterator may have bytes that were replaced since. */
-  private V lend(byte[] key, byte[] stored) {
-    if (tree.isFrozen() || state.isRebuilding()) {
-      return decode(values, stored);
-    }
-    Loan<V> loan = loans.get(key);
-    if (loan != null && loan.stored == stored) {
-      return loan.value;
-    }
-    V value = decode(values, stored);
-    if (!Immutables.include(value) && tree.get(key) == stored) {
-      loans.put(key, new Loan<>(value, stored));
-    }
-    return value;
-  }
-
-  private V replaceBytes(byte[] key, byte[] stored) {
-    byte[] before = store(key, stored);
-    Loan<V> loan = loans.remove(key);
-    return loan != null ? loan.value : before == null ? null : decode(values, before);
-  }
-
-  private byte[] store(byte[] key, byte[] value) {
-    state.undoLog.beginChange();
-    byte[] before = set(key, value);
-    state.undoLog.endChange(() -> set(key, before));
-    return before;
-  }
-
-  private byte[] set(byte[] key, byte[] value) {
-    byte[] before = tree.set(key, value);
-    long ofKey = (long) Bytes.crcOf(key) << 32;
-    checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);
-    return before;
-  }
-
-  /** Mixes the two CRCs. Otherwise the sum would not notice that two keys swap their values. */
-  private static long checksumOf(long ofKey, byte[] value) {
-    if (value == null) {
-      return 0;
-    }
-    long mixed = ~(ofKey | Bytes.crcOf(value) & 0xffffffffL);
-    for (int round = 0; round < 3; round++) {
-      mixed = (mixed ^ mixed >>> 32) * 0x9e3779b97f4a7c15L;
-    }
-    return mixed;
+  private byte[] bytesOf(K key) {
+    return behindPrefix(StoredMap.encode(keys, requireNonNull(key, "key")));
   }
 
   @SuppressWarnings("unchecked")
-  private byte[] bytesOf(Object key) {
-    return encode(keys, (K) key).clone();
+  private byte[] bytesIfInRange(Object key) {
+    byte[] bytes = key == null ? null : bytesOf((K) key);
+    return bytes != null && range.contains(bytes) ? bytes : null;
   }
 
-  private static <T> byte[] encode(Codec<T> codec, T object) {
-    try {
-      return Objects.requireNonNull(codec.encode(object), "encode() has returned null");
-    } catch (Exception e) {
-      throw Throwables.unchecked(e);
+  private byte[] boundOf(K key, boolean inclusive) {
+    byte[] bytes = bytesOf(key);
+    if (!range.takesBound(bytes, inclusive)) {
+      throw new IllegalArgumentException("the key " + key + " is outside this range");
     }
+    return bytes;
   }
 
-  private static <T> T decode(Codec<T> codec, byte[] stored) {
-    try {
-      return Objects.requireNonNull(codec.decode(stored.clone()), "decode() has returned null");
-    } catch (Exception e) {
-      throw Throwables.unchecked(e);
+  private byte[] behindPrefix(byte[] rest) {
+    if (prefix.length == 0) {
+      return rest;
     }
+    byte[] whole = Arrays.copyOf(prefix, prefix.length + rest.length);
+    System.arraycopy(rest, 0, whole, prefix.length, rest.length);
+    return whole;
   }
 }

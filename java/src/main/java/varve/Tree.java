@@ -88,13 +88,27 @@ final class Tree<K, V> {
 
   /** Returns what `make` makes of the entry with the lowest key, or null. */
   <T> T first(BiFunction<? super K, ? super V, T> make) {
-    return size == 0 ? null : new Walk<>(null, make).next();
+    return size == 0 ? null : new Walk<>(null, null, false, make).next();
   }
 
   /** Returns the entries as they are now, from `first` on, or all if that is null. */
   <T> Iterable<T> walk(K first, BiFunction<? super K, ? super V, T> make) {
     Tree<K, V> frozen = freeze();
-    return () -> frozen.new Walk<T>(first, make);
+    return () -> frozen.new Walk<T>(first, null, false, make);
+  }
+
+  /** The same for a range. Precondition: the keys are byte arrays. */
+  <T> Iterable<T> walkRange(KeyRange range, BiFunction<? super K, ? super V, T> make) {
+    Tree<K, V> frozen = freeze();
+    return () -> frozen.iterate(range, make);
+  }
+
+  /** Makes no frozen copy, so the tree must not change before the last use of the result. */
+  <T> Iterator<T> iterate(KeyRange range, BiFunction<? super K, ? super V, T> make) {
+    byte[] low = range.low.length == 0 ? null : range.low;
+    return range.descends
+        ? new Walk<>(range.high, low, true, make)
+        : new Walk<>(low, range.high, false, make);
   }
 
   /** The value null removes the key. Returns the value before, or null. */
@@ -186,20 +200,27 @@ final class Tree<K, V> {
 
   private final class Walk<T> implements Iterator<T> {
     private final BiFunction<? super K, ? super V, T> make;
+    private final byte[] end;
+    private final int step;
     private final Node[] path = new Node[DEPTH_MAX];
     private final int[] next = new int[DEPTH_MAX]; // the first slot of each that is not visited
     private int depth;
 
-    Walk(K first, BiFunction<? super K, ? super V, T> make) {
+    /** The lower one of `start` and `end` belongs to the walk. Null: there is no such bound. */
+    Walk(Object start, byte[] end, boolean descends, BiFunction<? super K, ? super V, T> make) {
       this.make = make;
+      this.end = end;
+      step = descends ? -1 : 1;
       Node node = path[0] = root;
-      if (first != null) {
+      next[0] = firstSlotOf(node);
+      if (start != null) {
         for (; !node.isLeaf; path[++depth] = node) {
-          next[depth] = node.childFor(first);
-          node = node.child(next[depth]++);
+          int at = node.childFor(start);
+          next[depth] = at + step;
+          node = node.child(at);
         }
-        int at = node.keys.find(first);
-        next[depth] = at < 0 ? ~at : at;
+        int at = node.keys.find(start);
+        next[depth] = (at < 0 ? ~at : at) - (descends ? 1 : 0);
       }
     }
 
@@ -207,13 +228,15 @@ final class Tree<K, V> {
     public boolean hasNext() {
       while (depth >= 0) {
         Node node = path[depth];
-        if (next[depth] == node.slots.length) {
+        int at = next[depth];
+        if (at < 0 || at == node.slots.length) {
           depth--;
         } else if (node.isLeaf) {
-          return true;
+          return end == null || ByteKeys.compare((byte[]) node.keys.all[at], end) < 0 == step > 0;
         } else {
-          path[depth + 1] = node.child(next[depth]++);
-          next[++depth] = 0;
+          next[depth] += step;
+          path[++depth] = node.child(at);
+          next[depth] = firstSlotOf(path[depth]);
         }
       }
       return false;
@@ -225,8 +248,13 @@ final class Tree<K, V> {
       if (!hasNext()) {
         throw new NoSuchElementException();
       }
-      int at = next[depth]++;
+      int at = next[depth];
+      next[depth] += step;
       return make.apply((K) path[depth].keys.all[at], (V) path[depth].slots[at]);
+    }
+
+    private int firstSlotOf(Node node) {
+      return step > 0 ? 0 : node.slots.length - 1;
     }
   }
 }

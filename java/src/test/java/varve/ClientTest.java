@@ -9,6 +9,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -74,24 +75,73 @@ public class ClientTest extends World {
     assertEquals(expected.toString(), read(client));
   }
 
-  @Test
-  public void aQueryLearnsTheNameInItsCallersCertificate() throws Exception {
+  /** A replica with a certificate for localhost, which its clients have too. */
+  private Replica.Builder withTls() throws Exception {
     String command =
         "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext "
             + "subjectAltName=DNS:localhost -keyout key -out pem";
     ProcessBuilder openssl = new ProcessBuilder(command.split(" ")).directory(path("").toFile());
     assertEquals(0, openssl.start().waitFor());
+    return file()
+        .listen("localhost:0")
+        .tls(path("pem"), path("key"), path("pem"))
+        .option("replica.readers", Arrays.asList("localhost"))
+        .option("replica.writers", Arrays.asList("localhost"));
+  }
+
+  private Client clientWithTls(Replica replica) throws Exception {
+    Client.Builder client = Client.builder("").replicas("localhost:" + replica.status().port());
+    return own(client.tls(path("pem"), path("key"), path("pem")).open());
+  }
+
+  /** A transaction is the name of the user who acts. */
+  private static final class Audit extends MapState {
+    final StateMap<Long, String> trail = map("trail", Codec.LONG, Codec.STRING);
+
+    @Override
+    protected void checkSubmitter(String submitter, byte[] user) {
+      if (!Arrays.equals(bytes(submitter), user)) {
+        throw new SecurityException("you are " + submitter);
+      }
+    }
+
+    @Override
+    protected Reply apply(long txid, byte[] user) {
+      trail.put(txid, submitter() + "@" + transactionTime());
+      return Reply.of(0, trail.get(txid));
+    }
+
+    @Override
+    protected Reply query(byte[] question) {
+      assertThrows(IllegalStateException.class, this::submitter);
+      return Reply.of(transactionTime().getEpochSecond(), trail.values().toString());
+    }
+  }
+
+  @Test
+  public void aUserCannotActInTheNameOfAnotherAndAReplayKnowsWhoActedWhen() throws Exception {
+    long began = Instant.now().getEpochSecond();
+    Replica replica = own(withTls().start(new Audit()));
+    Client client = clientWithTls(replica);
+    VarveException refusal = failureOf(client.submit(bytes("ann")));
+    assertEquals(ErrorCode.REFUSED, refusal.errorCode());
+    expect("you are localhost", refusal.getMessage());
+    String[] entry = write(client, "localhost").reply().text().split("@");
+    assertEquals("localhost", entry[0]);
+    assertEquals(began, Instant.parse(entry[1]).getEpochSecond(), 60);
+    assertEquals(0, write(replica, "ann").reply().text().indexOf('@'));
+    assertEquals(began, client.query(bytes("")).get().reply().code(), 60);
+    String trail = read(replica);
+    replica.close();
+    assertEquals(trail, read(start(new Audit())));
+  }
+
+  @Test
+  public void aQueryLearnsTheNameInItsCallersCertificate() throws Exception {
     List<String> callers = new CopyOnWriteArrayList<>();
     Replica replica =
-        own(
-            file()
-                .listen("localhost:0")
-                .tls(path("pem"), path("key"), path("pem"))
-                .option("replica.readers", Arrays.asList("localhost"))
-                .option("replica.writers", Arrays.asList("localhost"))
-                .start(new Notes().on("query ", () -> callers.add(View.caller()))));
-    Client.Builder client = Client.builder("").replicas("localhost:" + replica.status().port());
-    read(own(client.tls(path("pem"), path("key"), path("pem")).open()));
+        own(withTls().start(new Notes().on("query ", () -> callers.add(View.caller()))));
+    read(clientWithTls(replica));
     read(replica);
     replica.queryAs("ann.users", bytes("")).get();
     assertEquals(Arrays.asList("localhost", "", "ann.users"), callers);

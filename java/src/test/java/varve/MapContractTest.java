@@ -6,11 +6,14 @@ import static com.google.common.collect.testing.features.MapFeature.ALLOWS_ANY_N
 import static com.google.common.collect.testing.features.MapFeature.GENERAL_PURPOSE;
 
 import com.google.common.collect.testing.MapTestSuiteBuilder;
+import com.google.common.collect.testing.NavigableMapTestSuiteBuilder;
 import com.google.common.collect.testing.TestStringMapGenerator;
+import com.google.common.collect.testing.TestStringSortedMapGenerator;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.Feature;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import junit.framework.Test;
@@ -22,6 +25,15 @@ public class MapContractTest {
 
   private static final class Words extends MapState {
     final StateMap<String, String> map = map("words", Codec.STRING, Codec.STRING);
+    final StateMap<CompoundKey<String, String>, String> byUser =
+        map("by_user", CompoundKey.codec(Codec.STRING, Codec.STRING), Codec.STRING);
+
+    StateMap<String, String> ofAnn() {
+      for (String neighbour : new String[] {"an", "ann\0", "anna"}) {
+        byUser.put(CompoundKey.of(neighbour, ""), "of another user");
+      }
+      return StateMap.startingWith(byUser, "ann");
+    }
 
     @Override
     protected Reply apply(long txid, byte[] transaction) {
@@ -32,10 +44,30 @@ public class MapContractTest {
   public static Test suite() {
     TestSuite all = new TestSuite();
     all.addTest(suiteOf("PersistentMap", PersistentMap::new, map -> map, CHANGES));
-    all.addTest(suiteOf("StateMap", () -> new Words().map, map -> map, CHANGES));
+    all.addTest(navigable("StateMap", () -> new Words().map));
     all.addTest(suiteOf("frozen", PersistentMap<String, String>::new, PersistentMap::freeze));
-    all.addTest(suiteOf("in a view", () -> new Words().map, StateMap::freeze));
+    all.addTest(suiteOf("in a view", () -> new Words().map, m -> m.in(m.stored.state.view())));
+    all.addTest(suiteOf("by a first part", () -> new Words().ofAnn(), map -> map, CHANGES));
     return all;
+  }
+
+  /** With all ranges, in both directions. */
+  private static Test navigable(String name, Supplier<StateMap<String, String>> empty) {
+    return NavigableMapTestSuiteBuilder.using(
+            new TestStringSortedMapGenerator() {
+              @Override
+              protected SortedMap<String, String> create(Map.Entry<String, String>[] entries) {
+                SortedMap<String, String> map = empty.get();
+                for (Map.Entry<String, String> entry : entries) {
+                  map.put(entry.getKey(), entry.getValue());
+                }
+                return map;
+              }
+            })
+        .named(name)
+        .withFeatures(CollectionSize.ANY, KNOWN_ORDER, ALLOWS_ANY_NULL_QUERIES)
+        .withFeatures(CHANGES)
+        .createTestSuite();
   }
 
   private static <M extends Map<String, String>> Test suiteOf(

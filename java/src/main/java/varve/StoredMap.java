@@ -1,0 +1,284 @@
+package varve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * The bytes of one map of a MapState, with its indexes, its checksum and its undo. Each key here is
+ * encoded. A StateMap shows a range of one of its trees.
+ */
+final class StoredMap<V> {
+  /** The number of the tree that has the keys themselves. Each further tree is an index. */
+  static final int PRIMARY = 0;
+
+  private static final byte[][] NO_PLACES = {};
+
+  final String name;
+  final MapState state;
+  private final Codec<?> keys;
+  private final Codec<V> values;
+  // An index has the key of the index, joined with the entry's key. All trees share the values.
+  private final List<Tree<byte[], byte[]>> trees = new ArrayList<>();
+  private final List<Function<V, byte[]>> indexKeys = new ArrayList<>();
+  private final Loans<V> loans = new Loans<>();
+  private long checksum; // the sum over all entries
+  private long changes;
+
+  StoredMap(MapState state, String name, Codec<?> keys, Codec<V> values) {
+    this.state = state;
+    this.name = name;
+    this.keys = Objects.requireNonNull(keys, "keys");
+    this.values = Objects.requireNonNull(values, "values");
+    trees.add(new Tree<>(ByteKeys.NONE));
+  }
+
+  /** Returns the number of its tree. The function gives null for a value that the index lacks. */
+  int addIndex(Function<V, byte[]> keyOf) {
+    indexKeys.add(keyOf);
+    trees.add(new Tree<>(ByteKeys.NONE));
+    return indexKeys.size();
+  }
+
+  /** This map as the present thread may see it. */
+  StoredMap<V> visible() {
+    return isFrozen() ? this : state.visible(this);
+  }
+
+  boolean isEmpty() {
+    return trees.get(PRIMARY).size() == 0;
+  }
+
+  /** An index must show the values that the program has changed in place. */
+  Tree<byte[], byte[]> tree(int number) {
+    if (number != PRIMARY) {
+      storeChangedLoans();
+    }
+    return trees.get(number);
+  }
+
+  /** Gives the value of each entry of that tree, as the tree is now. */
+  BiFunction<byte[], byte[], V> lender(int number) {
+    if (isFrozen() || state.isRebuilding()) {
+      return (key, stored) -> decode(values, stored);
+    }
+    long changesThen = changes;
+    return (key, stored) ->
+        lend(number == PRIMARY ? key : CompoundKey.secondOf(key), stored, changes == changesThen);
+  }
+
+  V put(byte[] key, V value) {
+    byte[] stored = encode(values, Objects.requireNonNull(value, "value"));
+    V before = replace(key, stored);
+    if (!Immutables.include(value)) {
+      loans.put(key, value, stored);
+    }
+    return before;
+  }
+
+  /** Null removes the entry. Returns the value before. */
+  V replace(byte[] key, byte[] stored) {
+    byte[] before = store(key, stored);
+    V lent = loans.remove(key);
+    return lent != null ? lent : before == null ? null : decode(values, before);
+  }
+
+  void clear() {
+    StoredMap<V> before = frozenCopy();
+    long checksumBefore = checksum;
+    state.undoLog.beginChange();
+    forget();
+    state.undoLog.endChange(
+        () -> {
+          for (int i = 0; i < trees.size(); i++) {
+            trees.get(i).restore(before.trees.get(i));
+          }
+          checksum = checksumBefore;
+          changes++;
+        });
+  }
+
+  void checkMayChange() {
+    if (visible().isFrozen() || state.isRebuilding()) {
+      throw new UnsupportedOperationException(
+          "only apply() and upgradeTo() may change the map \"" + name + "\"");
+    }
+  }
+
+  /** Stores the values that the program has changed in place, and ends the loans. */
+  void settle() {
+    storeChangedLoans();
+    loans.clear();
+  }
+
+  /** Before an undo. */
+  void dropLoans() {
+    loans.clear();
+  }
+
+  void forget() {
+    loans.clear();
+    trees.forEach(Tree::clear);
+    checksum = 0;
+    changes++;
+  }
+
+  long checksum() {
+    settle();
+    return checksum;
+  }
+
+  StoredMap<V> freeze() {
+    settle();
+    return frozenCopy();
+  }
+
+  Iterable<byte[]> records() {
+    settle();
+    byte[] nameBytes = name.getBytes(UTF_8);
+    return trees.get(PRIMARY).walk(null, (key, value) -> MapRecord.encode(nameBytes, key, value));
+  }
+
+  void load(MapRecord record) {
+    check(record);
+    byte[][] places = placesOf(record.key, record.value);
+    if (set(record.key, record.value, NO_PLACES, places) != null) {
+      throw new IllegalArgumentException(
+          "the image has the key \"" + decode(keys, record.key) + "\" of \"" + name + "\" twice");
+    }
+  }
+
+  /** Bytes that the codecs cannot read fail the checkpoint or the load. Any thread may call it. */
+  void check(MapRecord record) {
+    try {
+      decode(keys, record.key);
+      decode(values, record.value);
+    } catch (Exception e) {
+      throw new IllegalArgumentException(
+          "the codecs of the map \"" + name + "\" cannot decode an entry of the image: " + e, e);
+    }
+  }
+
+  /** The result is a copy, because a codec may return the same array again. */
+  static <T> byte[] encode(Codec<T> codec, T object) {
+    return encodeInPlace(codec, object).clone();
+  }
+
+  static <T> T decode(Codec<T> codec, byte[] stored) {
+    try {
+      return Objects.requireNonNull(codec.decode(stored.clone()), "decode() has returned null");
+    } catch (Exception e) {
+      throw Throwables.unchecked(e);
+    }
+  }
+
+  private static <T> byte[] encodeInPlace(Codec<T> codec, T object) {
+    try {
+      return Objects.requireNonNull(codec.encode(object), "encode() has returned null");
+    } catch (Exception e) {
+      throw Throwables.unchecked(e);
+    }
+  }
+
+  private boolean isFrozen() {
+    return trees.get(PRIMARY).isFrozen();
+  }
+
+  private StoredMap<V> frozenCopy() {
+    StoredMap<V> copy = new StoredMap<>(state, name, keys, values);
+    copy.trees.clear();
+    trees.forEach(tree -> copy.trees.add(tree.freeze()));
+    return copy;
+  }
+
+  /** An iterator may have bytes that were replaced since, unless `isCurrent`. */
+  private V lend(byte[] key, byte[] stored, boolean isCurrent) {
+    Loans.Loan<V> loan = loans.get(key);
+    if (loan != null && loan.isOf(stored)) {
+      return loan.value;
+    }
+    V value = decode(values, stored);
+    if (!Immutables.include(value) && (isCurrent || trees.get(PRIMARY).get(key) == stored)) {
+      loans.put(key, value, stored);
+    }
+    return value;
+  }
+
+  private void storeChangedLoans() {
+    if (!loans.isEmpty()) {
+      loans.forEach(this::storeIfChanged);
+    }
+  }
+
+  private void storeIfChanged(Loans.Loan<V> loan) {
+    byte[] now = encodeInPlace(values, loan.value);
+    if (Arrays.equals(now, loan.stored)) {
+      return;
+    }
+    now = now.clone();
+    // A newer codec may write the same value in another way. A mere read must change nothing.
+    if (!Arrays.equals(now, encodeInPlace(values, decode(values, loan.stored)))) {
+      store(loan.key, now);
+      loan.follow(now);
+    }
+  }
+
+  /** The program's functions run first, so that their exceptions leave no tree half changed. */
+  private byte[] store(byte[] key, byte[] value) {
+    byte[][] from = indexKeys.isEmpty() ? NO_PLACES : placesOf(key, trees.get(PRIMARY).get(key));
+    byte[][] to = placesOf(key, value);
+    state.undoLog.beginChange();
+    byte[] before = set(key, value, from, to);
+    state.undoLog.endChange(() -> set(key, before, to, from));
+    return before;
+  }
+
+  /** The entry's key in each index, or null where that index lacks the entry. */
+  private byte[][] placesOf(byte[] key, byte[] stored) {
+    if (stored == null || indexKeys.isEmpty()) {
+      return NO_PLACES;
+    }
+    V value = decode(values, stored);
+    byte[][] places = new byte[indexKeys.size()][];
+    for (int i = 0; i < places.length; i++) {
+      byte[] indexKey = indexKeys.get(i).apply(value);
+      places[i] = indexKey == null ? null : CompoundKey.join(indexKey, key);
+    }
+    return places;
+  }
+
+  private byte[] set(byte[] key, byte[] value, byte[][] from, byte[][] to) {
+    for (int i = 0; i < from.length; i++) {
+      if (from[i] != null && (to == NO_PLACES || !Arrays.equals(from[i], to[i]))) {
+        trees.get(i + 1).set(from[i], null);
+      }
+    }
+    for (int i = 0; i < to.length; i++) {
+      if (to[i] != null) {
+        trees.get(i + 1).set(to[i], value);
+      }
+    }
+    byte[] before = trees.get(PRIMARY).set(key, value);
+    long ofKey = (long) Bytes.crcOf(key) << 32;
+    checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);
+    changes++;
+    return before;
+  }
+
+  /** Mixes the two CRCs. Otherwise the sum would not notice that two keys swap their values. */
+  private static long checksumOf(long ofKey, byte[] value) {
+    if (value == null) {
+      return 0;
+    }
+    long mixed = ~(ofKey | Bytes.crcOf(value) & 0xffffffffL);
+    for (int round = 0; round < 3; round++) {
+      mixed = (mixed ^ mixed >>> 32) * 0x9e3779b97f4a7c15L;
+    }
+    return mixed;
+  }
+}
