@@ -11,7 +11,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from hosts import Figures
-from java_services import HERE, InJava, Ratis, VarveInCpp, VarveInJava, compile_services
+from java_services import (HERE, InJava, Ratis, TimedInJava, VarveInCpp, VarveInJava,
+                           compile_services)
 from service import TITLES, Row, in_turns, keys_of, measuring, rate_cells, time_cells, verdict
 from service_cluster import Service, certificates, cores_at_rest, span, wait_until_idle
 
@@ -114,6 +115,32 @@ def measure_rates(bench: Any, kinds: Sequence[Any]) -> None:
                     measure_snapshots(bench, [one for one in clusters if isinstance(one, InJava)])
 
 
+def measure_renewals(bench: Any) -> None:
+    keys = keys_of(bench)
+
+    def renew(cluster: Any, seconds: float) -> Figures:
+        figures: Figures = cluster.clients.order(f"renew 16 64 {seconds} {keys}")
+        assert not figures.get("refused"), figures
+        return figures
+
+    in_cpp: Any = VarveInCpp(bench, keys, None, LONG_TIMEOUT_MS)
+    in_cpp.member_options = ("--timers",)
+    with in_cpp, TimedInJava(bench, keys, None, LONG_TIMEOUT_MS) as in_java:
+        in_java.fill()
+        in_cpp.load("write", 16, 16, 0)  # opens the clients
+        in_cpp.clients.order(f"leases 0 {keys} 3600")
+        renew(in_java, 1 if bench.quick else WARMUP_S[VarveInJava])
+        own, other = in_turns([functools.partial(renew, one, 1) for one in (in_java, in_cpp)],
+                              bench.pairs)
+    rates = [[one["ops_per_s"] for one in turns] for turns in (own, other)]
+    ratios = [a / b for a, b in zip(*rates, strict=True)]
+    ratio = statistics.median(ratios)
+    row = (*(f"{statistics.median(one):,.0f}" for one in rates), f"{ratio:.2f}",
+           span(ratios, "{:.2f}".format), verdict("at least 0.6", ratio >= 0.6))
+    bench.tables.append((("renewals/s in Java", "in C++", "ratio", "spread", "goal"), [row],
+                         [f"16 clients renew {keys:,} leases, with 64 calls in flight."]))
+
+
 def measure_failovers(bench: Any, kinds: Sequence[Any]) -> None:
     rows: list[Row] = []
     for name, fault, timeout_ms in FAULTS:
@@ -144,5 +171,6 @@ def java(bench: Any) -> None:
     peers = [Ratis] if bench.with_peers else []
     with measuring(bench):
         measure_rates(bench, [VarveInJava, VarveInCpp, *peers])
+        measure_renewals(bench)
         measure_failovers(bench, [VarveInJava, *peers])
     bench.drop("classes")

@@ -70,6 +70,10 @@ class VarveInJava(InJava, VarveService):
         return self.java("VarveHost")
 
 
+class TimedInJava(VarveInJava):
+    member_options = ("--timers", "yes")
+
+
 class VarveInCpp(VarveService):
     title = "Varve, C++"
 

@@ -105,6 +105,7 @@ def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: flo
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=Path, help="take the programs of this build of Varve")
+    parser.add_argument("--java", metavar="CLASS_PATH", help="run Manager.java as the server")
     parser.add_argument("--jobs", type=int, default=40)
     parser.add_argument("--trace", type=Path, help="a CSV file, as `varve demo --trace` takes it")
     parser.add_argument("--failovers", type=int, default=1)
@@ -129,10 +130,13 @@ def main() -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     home = Path(tempfile.mkdtemp(prefix="varve-manager-"))
     cluster = LocalCluster(build / "bin/varve", programs / "manager", home, ["ann", *WORKERS])
+    if options.java:
+        cluster.class_path = ":".join(str(Path(one).resolve()) for one in options.java.split(":"))
     with contextlib.closing(cluster):
         moved = show(cluster, tasks, options.failovers, options.outage_s, options.pause_s)
-        print(f"\n$ manager-history explain jobs/{moved}")
-        print(cluster.run(programs / "manager-history", "explain", f"jobs/{moved}"), end="")
+        if not options.java:
+            print(f"\n$ manager-history explain jobs/{moved}")
+            print(cluster.run(programs / "manager-history", "explain", f"jobs/{moved}"), end="")
         if options.report:
             cluster.varve("report", "--output", options.report.resolve())
     shutil.rmtree(home)

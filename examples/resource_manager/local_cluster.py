@@ -22,6 +22,7 @@ class LocalCluster:
     def __init__(self, varve: Path, server: Path, home: Path, names: Sequence[str],
                  *init_options: str) -> None:
         self.varve_program, self.server, self.home = varve, server, home
+        self.class_path = ""  # not empty: Manager.java runs in place of `server`
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.steps = self.run(varve, "cluster", "init", *init_options, *HOSTS)
         self.varve("cluster", "client", "--read", "--write", *names)
@@ -49,8 +50,9 @@ class LocalCluster:
                                                     cwd=self.home, start_new_session=True)
 
     def start(self, *hosts: str) -> None:
+        java = ["java", "-cp", self.class_path, "Manager"]
         for host in hosts:
-            self.launch(host, self.server, self.file_of(host))
+            self.launch(host, *(java if self.class_path else [self.server]), self.file_of(host))
 
     def begin(self, *format_options: str) -> None:
         self.start(*HOSTS)

@@ -62,7 +62,7 @@ function(varve_jni_library name)
 endfunction()
 
 varve_jni_library(varve_java
-  SOURCES java_call.cc java_machine.cc named_options.cc session.cc
+  SOURCES java_call.cc java_machine.cc java_timers.cc named_options.cc session.cc
           jni.cc
   LINKS varve_java_events varve_ha)
 # A store's thread may still run when the JVM unloads the classes.

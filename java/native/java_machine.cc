@@ -1,6 +1,7 @@
 #include "java/native/java_machine.h"
 
 #include <algorithm>
+#include <bit>
 #include <stdexcept>
 #include <utility>
 
@@ -10,22 +11,23 @@
 #include "base/out_of_memory.h"
 #include "base/result.h"
 #include "java/native/fields.h"
+#include "varve/gauge_line.h"
 
 namespace varve::java {
 namespace {
 
-constexpr std::uint32_t kRecordsSection = 1;
+constexpr const char* kRecordsSection = "records";
 
-thread_local const JavaMachine* running_machine = nullptr;
+thread_local Running running_here;
 
-class Running {
+class RunningScope {
  public:
-  explicit Running(const JavaMachine* machine) : before_(std::exchange(running_machine, machine)) {}
-  ~Running() { running_machine = before_; }
-  Running(const Running&) = delete;
+  explicit RunningScope(Running running) : before_(std::exchange(running_here, running)) {}
+  ~RunningScope() { running_here = before_; }
+  RunningScope(const RunningScope&) = delete;
 
  private:
-  const JavaMachine* const before_;
+  const Running before_;
 };
 
 // Some functions of a state machine can fail only by an exception.
@@ -93,15 +95,27 @@ JavaMachine::JavaMachine(SharedObject callbacks, std::string_view traits, std::s
       TRY(JavaCall(*callbacks_).invoke(check_submitter_, std::string_view(name), as_text(bytes)));
       return ok();
     });
+  if (in.number() != 0)
+    calls_.emplace(*this, [this](Call& call, Bytes message) { return answer_call(call, message); });
+  has_gauges_ = in.number() != 0;
+  if (const std::vector<std::string> sets = in.texts(); !sets.empty())
+    timers_ = std::make_unique<JavaTimers>(
+        *this, sets, [this](std::size_t set, const std::string& key) { expire(set, key); });
   has_views_ = in.number() != 0;
   has_maps_ = in.number() != 0;
   checksum_names_ = in.texts();
   CHECK(in.is_complete(), traits.size());
 }
 
-Result<const JavaMachine*> JavaMachine::of_this_thread() {
-  if (running_machine != nullptr) return running_machine;
-  return fail(ErrorCode::kRefused, "no replica runs a transaction or a query on this thread");
+Result<Running> Running::on_this_thread() {
+  if (running_here.machine != nullptr) return running_here;
+  return fail(ErrorCode::kRefused, "no replica runs a transaction, a query or a call here");
+}
+
+Result<std::uint64_t> JavaMachine::serve_timers(const JavaTimers::Request& request) const {
+  CHECK(timers_ != nullptr && running_here.machine == this, request.set);
+  const JavaView* const view = running_here.view;
+  return timers_->serve(request, view == nullptr ? nullptr : view->timers.get(), running_here.call);
 }
 
 Result<void> JavaMachine::validate(Bytes transaction) const {
@@ -110,7 +124,12 @@ Result<void> JavaMachine::validate(Bytes transaction) const {
 }
 
 Reply JavaMachine::apply(TxId txid, Bytes transaction) {
-  const Running running(this);
+  const RunningScope running({this});
+  if (timers_ == nullptr) return apply_in_java(txid, transaction);
+  return timers_->with_undo([&] { return apply_in_java(txid, transaction); });
+}
+
+Reply JavaMachine::apply_in_java(TxId txid, Bytes transaction) {
   JavaCall call(*callbacks_);
   const std::string_view bytes = as_text(transaction);
   const auto number = static_cast<jlong>(txid.value);
@@ -124,9 +143,20 @@ Reply JavaMachine::apply(TxId txid, Bytes transaction) {
 }
 
 void JavaMachine::upgrade(std::uint32_t to) {
-  const Running running(this);
+  const RunningScope running({this});
+  const auto change = [&] {
+    JavaCall call(*callbacks_);
+    or_throw_after_undo(call, call.invoke(upgrade_, static_cast<jint>(to)));
+    return Reply();
+  };
+  timers_ == nullptr ? change() : timers_->with_undo(change);
+}
+
+void JavaMachine::expire(std::size_t set, const std::string& key) {
+  const RunningScope running({this});
   JavaCall call(*callbacks_);
-  or_throw_after_undo(call, call.invoke(upgrade_, static_cast<jint>(to)));
+  or_throw_after_undo(
+      call, call.invoke(expire_, version_now(), static_cast<jint>(set), std::string_view(key)));
 }
 
 // For a call that changes the state. A MapState undoes its own changes.
@@ -141,6 +171,7 @@ void JavaMachine::add_checksums(std::vector<PartChecksum>& parts) const {
   if (checksum_names_.empty() || !JavaCall(*callbacks_).invoke(checksum_, version_now())) return;
   FieldReader in({exchange_.data(), exchange_.size()});
   for (const std::string& name : checksum_names_) parts.push_back({name, in.number()});
+  if (timers_ != nullptr) timers_->add_checksums(parts);
 }
 
 // After a failure Callbacks.java tries again before the next call, and fails that one.
@@ -160,15 +191,20 @@ std::shared_ptr<const StateView> JavaMachine::freeze_for_image() {
 std::shared_ptr<const StateView> JavaMachine::view_from(const JavaMethod& method) {
   JavaCall call(*callbacks_);
   const Result<jobject> made = call.invoke(method, version_now());
-  if (!made) return std::make_shared<JavaView>(fail(made.error().within(method.name)));
-  if (*made != nullptr) return std::make_shared<JavaView>(call.keep(*made));
-  return std::make_shared<JavaView>(
-      fail(ErrorCode::kRefused, std::string(method.name) + "() has returned null"));
+  if (!made) return with_timers(fail(made.error().within(method.name)));
+  if (*made != nullptr) return with_timers(call.keep(*made));
+  return with_timers(fail(ErrorCode::kRefused, std::string(method.name) + "() has returned null"));
+}
+
+std::shared_ptr<const StateView> JavaMachine::with_timers(Result<SharedObject> object) {
+  auto view = std::make_shared<JavaView>(std::move(object));
+  if (timers_ != nullptr) view->timers = timers_->freeze();
+  return view;
 }
 
 Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
-  const Running running(this);
-  const Result<SharedObject>& object = static_cast<const JavaView&>(view).object;
+  const RunningScope running({this, &static_cast<const JavaView&>(view)});
+  const Result<SharedObject>& object = running_here.view->object;
   JavaCall call(*callbacks_);
   const Result<jobject> reply =
       !object ? fail(object.error()) : call.invoke(query_, (*object)->get(), as_text(question));
@@ -176,9 +212,45 @@ Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
   return reply_of(call.bytes_of(*reply));
 }
 
+// As a listener, a call may submit through its Leadership.
+Result<Reply> JavaMachine::answer_call(Call& call, Bytes message) const {
+  const RunningScope running({this, &static_cast<const JavaView&>(call.view()), &call});
+  const Result<SharedObject>& object = running_here.view->object;
+  JavaCall java(*callbacks_, Inside::kListener);
+  const Result<jobject> reply =
+      !object ? fail(object.error())
+              : java.invoke(call_, (*object)->get(), static_cast<jlong>(call.reign().epoch().value),
+                            std::string_view(call.caller()), as_text(message));
+  if (!reply) return fail(ErrorCode::kRefused, confidential(reply.error().text()));
+  return reply_of(java.bytes_of(*reply));
+}
+
+std::string JavaMachine::gauges(const StateView& view) const {
+  const RunningScope running({this, &static_cast<const JavaView&>(view)});
+  JavaCall call(*callbacks_);
+  const SharedObject object = or_throw(call, running_here.view->object);
+  const std::string fields = call.bytes_of(or_throw(call, call.invoke(gauges_, object->get())));
+  std::string lines;
+  for (FieldReader in(fields); in.has_more();) {
+    const std::string_view name = in.bytes();
+    const auto value = std::bit_cast<double>(in.number());
+    std::vector<std::pair<std::string_view, std::string_view>> labels(in.number() / 2);
+    for (auto& [label, text] : labels) {
+      label = in.bytes();
+      text = in.bytes();
+    }
+    lines += gauge_line(name, labels, value);
+  }
+  return lines;
+}
+
 void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
-  auto producer = std::make_shared<Producer>(*this, static_cast<const JavaView&>(*view).object);
-  SectionInfo info{.id = kRecordsSection, .name = "records", .compress = true};
+  const auto& frozen = static_cast<const JavaView&>(*view);
+  if (timers_ != nullptr) timers_->save(frozen.timers, sink);  // with the first ids
+  auto producer = std::make_shared<Producer>(*this, frozen.object);
+  SectionInfo info{.id = static_cast<std::uint32_t>(timers_ == nullptr ? 1 : timers_->sets() + 1),
+                   .name = kRecordsSection,
+                   .compress = true};
   if (has_maps_)
     info.check = [this](std::uint32_t, const RecordView& records) -> Result<void> {
       const std::string fields = fields_of(records);
@@ -191,6 +263,7 @@ void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) c
 
 // After a failure Callbacks.java refuses all but the next reset.
 void JavaMachine::reset() {
+  if (timers_ != nullptr) timers_->reset();
   (void)JavaCall(*callbacks_).invoke(reset_, version_now());
 }
 
@@ -198,12 +271,12 @@ Result<void> JavaMachine::load(ImageSource& source) {
   TRY(JavaCall(*callbacks_).invoke(reset_, version_now()));
   next_chunk_ = 0;
   early_chunks_.clear();
-  const auto& sections = source.sections();
-  if (std::ranges::any_of(sections, [](const auto& one) { return one.info.id == kRecordsSection; }))
-    source.consume(kRecordsSection, [this](std::uint32_t chunk, const RecordView& records) {
-      return take_chunk(chunk, records);
-    });
-  return ok();
+  for (const ImageSource::Section& section : source.sections())
+    if (section.info.name == kRecordsSection)
+      source.consume(section.info.id, [this](std::uint32_t chunk, const RecordView& records) {
+        return take_chunk(chunk, records);
+      });
+  return timers_ == nullptr ? ok() : timers_->load(source);
 }
 
 Result<void> JavaMachine::take_chunk(std::uint32_t chunk, const RecordView& records) {
@@ -219,6 +292,7 @@ Result<void> JavaMachine::take_chunk(std::uint32_t chunk, const RecordView& reco
 
 Result<void> JavaMachine::finish_load() {
   CHECK(early_chunks_.empty(), next_chunk_, early_chunks_.size());
+  if (timers_ != nullptr) TRY(timers_->finish_load());
   const Result<jobject> finished = JavaCall(*callbacks_).invoke(finish_load_);
   if (!finished) return fail(finished.error().within("finishLoad() has thrown"));
   return ok();

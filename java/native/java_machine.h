@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "java/native/java_call.h"
+#include "java/native/java_timers.h"
 #include "varve/calls.h"
 #include "varve/state_machine.h"
 
@@ -25,6 +26,18 @@ namespace varve::java {
 struct JavaView final : StateView {
   explicit JavaView(Result<SharedObject> made) : object(std::move(made)) {}
   const Result<SharedObject> object;
+  std::shared_ptr<const StateView> timers;  // null: the program has none
+};
+
+class JavaMachine;
+
+// What the library runs on this thread. Java's code asks for it through native methods.
+struct Running {
+  const JavaMachine* machine = nullptr;
+  const JavaView* view = nullptr;  // of a query or a call; null in a transaction
+  Call* call = nullptr;
+
+  static Result<Running> on_this_thread();
 };
 
 class JavaMachine final : public StateMachine {
@@ -32,8 +45,9 @@ class JavaMachine final : public StateMachine {
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
 
-  // The machine whose transaction or query runs on this thread.
-  static Result<const JavaMachine*> of_this_thread();
+  Result<std::uint64_t> serve_timers(const JavaTimers::Request& request) const;
+  bool has_gauges() const { return has_gauges_; }
+  std::string gauges(const StateView& view) const;
 
   SchemaInfo schema() const override { return {.name = name_}; }
   Versions versions() const override { return versions_; }
@@ -56,6 +70,10 @@ class JavaMachine final : public StateMachine {
  private:
   class Producer;
   void version_has_changed() override;
+  Reply apply_in_java(TxId txid, Bytes transaction);
+  void expire(std::size_t set, const std::string& key);
+  Result<Reply> answer_call(Call& call, Bytes message) const;
+  std::shared_ptr<const StateView> with_timers(Result<SharedObject> object);
   jobject or_throw_after_undo(JavaCall& call, Result<jobject> result);
   jint version_now() const { return static_cast<jint>(version()); }
   std::shared_ptr<const StateView> view_from(const JavaMethod& method);
@@ -70,7 +88,10 @@ class JavaMachine final : public StateMachine {
   bool has_views_ = false;
   bool has_maps_ = false;
   std::vector<std::string> checksum_names_;
+  bool has_gauges_ = false;
   std::optional<SubmitterRule<>> submitter_rule_;
+  std::optional<Calls<>> calls_;
+  std::unique_ptr<JavaTimers> timers_;  // null: the program has none
 
   std::mutex loading_;
   std::uint32_t next_chunk_ = 0;                       // under loading_
@@ -86,6 +107,9 @@ class JavaMachine final : public StateMachine {
   const JavaMethod checksum_{"checksum", "(I)V"};
   const JavaMethod view_{"view", "(I)Ljava/lang/Object;"};
   const JavaMethod query_{"query", "(Ljava/lang/Object;[B)[B"};
+  const JavaMethod expire_{"expire", "(II[B)V"};
+  const JavaMethod call_{"call", "(Ljava/lang/Object;J[B[B)[B"};
+  const JavaMethod gauges_{"gauges", "(Ljava/lang/Object;)[B"};
   const JavaMethod save_{"save", "(I)Ljava/lang/Object;"};
   const JavaMethod next_records_{"nextRecords", "(Ljava/lang/Object;)[B"};
   const JavaMethod reset_{"reset", "(I)V"};

@@ -8,6 +8,8 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -71,6 +73,21 @@ std::string status_of(Service* service) {
   return out.take();
 }
 
+// As LogReader.java and LogEntry.java read them.
+Result<std::string> next_entries_of(LogReader& reader, std::chrono::milliseconds patience) {
+  ASSIGN_OR_RETURN(const std::vector<LogEntry> entries, reader.next(patience));
+  const std::vector<TxId> skipped = reader.skipped();
+  FieldWriter out;
+  out.bytes(reader.token()).number(skipped.size());
+  for (const TxId txid : skipped) out.number(txid.value);
+  for (const LogEntry& entry : entries) {
+    out.number(entry.txid.value).number(entry.epoch.value).number(entry.wall_us);
+    out.bytes(entry.submitter).bytes(as_text(entry.transaction)).number(entry.expired.size());
+    for (const ExpiredTimer& timer : entry.expired) out.bytes(timer.set).bytes(timer.key);
+  }
+  return out.take();
+}
+
 }  // namespace
 
 #define NATIVE(Type, name, ...)                                                            \
@@ -90,15 +107,25 @@ NATIVE(jbyteArray, callerOfQuery) {
 
 NATIVE(jbyteArray, submitter) {
   return answer_or_throw<jbyteArray>(env, kVarveException, []() -> Result<std::string> {
-    ASSIGN_OR_RETURN(const JavaMachine* machine, JavaMachine::of_this_thread());
-    return submitter_of(*machine);
+    ASSIGN_OR_RETURN(const Running running, Running::on_this_thread());
+    return submitter_of(*running.machine);
   });
 }
 
 NATIVE(jlong, transactionTime) {
   return answer_or_throw<jlong>(env, kVarveException, []() -> Result<std::uint64_t> {
-    ASSIGN_OR_RETURN(const JavaMachine* machine, JavaMachine::of_this_thread());
-    return static_cast<std::uint64_t>(transaction_time(*machine).time_since_epoch().count());
+    ASSIGN_OR_RETURN(const Running running, Running::on_this_thread());
+    return static_cast<std::uint64_t>(
+        transaction_time(*running.machine).time_since_epoch().count());
+  });
+}
+
+NATIVE(jlong, timers, jint set, jint verb, jbyteArray key, jlong number) {
+  return answer_or_throw<jlong>(env, kVarveException, [&]() -> Result<std::uint64_t> {
+    ASSIGN_OR_RETURN(const Running running, Running::on_this_thread());
+    return running.machine->serve_timers({static_cast<std::size_t>(set),
+                                          static_cast<JavaTimers::Verb>(verb), from_java(env, key),
+                                          number});
   });
 }
 
@@ -145,6 +172,44 @@ NATIVE(void, query, jlong handle, jlong operation, jbyteArray caller, jbyteArray
     return session_of(handle).query(unsigned_of(operation), from_java(env, caller),
                                     as_bytes(from_java(env, question)),
                                     freshness_of(latest, txid, within_ms));
+  });
+}
+
+NATIVE(void, call, jlong handle, jlong operation, jbyteArray caller, jbyteArray message) {
+  answer(env, [&] {
+    return session_of(handle).call(unsigned_of(operation), from_java(env, caller),
+                                   as_bytes(from_java(env, message)));
+  });
+}
+
+NATIVE(void, watch, jlong handle, jlong operation, jbyteArray question) {
+  answer(env, [&] {
+    return session_of(handle).watch(unsigned_of(operation), as_bytes(from_java(env, question)));
+  });
+}
+
+NATIVE(void, unwatch, jlong handle, jlong operation) {
+  answer(env, [&] {
+    session_of(handle).unwatch(unsigned_of(operation));
+    return ok();
+  });
+}
+
+NATIVE(void, openReader, jlong handle, jbyteArray options, jobject peer, jbyteArray token,
+       jlong from, jboolean with_expiries) {
+  answer(env, [&] {
+    LogReaderOptions place;
+    place.token = from_java(env, token);
+    place.from = TxId{unsigned_of(from)};
+    place.with_expiries = with_expiries == JNI_TRUE;
+    return session_of(handle).open_reader(
+        from_java(env, options), std::make_shared<const JavaObject>(env, peer), std::move(place));
+  });
+}
+
+NATIVE(jbyteArray, nextEntries, jlong handle, jlong patience_ms) {
+  return answer<jbyteArray>(env, [&] {
+    return next_entries_of(session_of(handle).reader(), std::chrono::milliseconds(patience_ms));
   });
 }
 

@@ -110,6 +110,8 @@ Result<void> Session::start_replica(std::string_view options, SharedObject callb
   all.engine.stores = stores();
   all.replica.active = [this](Reign reign) { on_active(std::move(reign)); };
   all.replica.standby = [this](const Error& why) { on_standby(why); };
+  if (machine_->has_gauges())
+    all.gauges = [this](const StateView& view) { return machine_->gauges(view); };
   ASSIGN_OR_RETURN(service_, Service::start(std::move(all), *machine_));
   TRY(start_thread([this] { pulse_.emplace(service_->replica(), *peer_, events_); }));
   started_ = service_.get();
@@ -126,6 +128,18 @@ Result<void> Session::open_client(std::string_view options, SharedObject peer) {
   all.stores = stores();
   all.share_thread = true;  // the completions only add to the queue of events
   ASSIGN_OR_RETURN(client_, Client::open(std::move(all)));
+  return ok();
+}
+
+Result<void> Session::open_reader(std::string_view options, SharedObject peer,
+                                  LogReaderOptions place) {
+  ASSIGN_OR_RETURN(const ClientOptions named, client_options_of(options));
+  peer_ = std::move(peer);
+  place.journal = named.journal;
+  place.tls = named.tls;
+  place.log = log();
+  place.stores = stores();
+  ASSIGN_OR_RETURN(reader_, LogReader::open(std::move(place)));
   return ok();
 }
 
@@ -194,14 +208,45 @@ void Session::refuse(Epoch epoch, SubmissionLine::Place place, const Error& why)
                     [&](const Reign&, const Engine::Completion& done) { return refusal(done); });
 }
 
-Result<void> Session::query(std::uint64_t operation, const std::string& caller, Bytes question,
-                            Freshness wanted) {
-  QueryCompletion done = [this, operation](const Result<Answer>& answer) {
+QueryCompletion Session::completion_of(std::uint64_t operation) {
+  return [this, operation](const Result<Answer>& answer) {
     if (answer)
       tell_answer(events_, operation, answer->txid, answer->reply);
     else
       events_.failed(operation, answer.error());
   };
+}
+
+Result<void> Session::call(std::uint64_t operation, const std::string& caller, Bytes message) {
+  if (client_ != nullptr) {
+    client_->call_leader(message, completion_of(operation));
+    return ok();
+  }
+  ASSIGN_OR_RETURN(Service* const started, service());
+  started->replica().call_leader(message, caller, completion_of(operation));
+  return ok();
+}
+
+Result<void> Session::watch(std::uint64_t operation, Bytes question) {
+  if (client_ == nullptr) TRY(service());
+  QueryWatch watch = client_ != nullptr ? client_->watch_query(question, completion_of(operation))
+                                        : started_.load()->replica().watch_query(
+                                              question, completion_of(operation));
+  const std::lock_guard lock(mutex_);
+  watches_.emplace(operation, std::move(watch));
+  return ok();
+}
+
+// The end of a watch waits for its completion, so it comes after the lock.
+void Session::unwatch(std::uint64_t operation) {
+  std::unique_lock lock(mutex_);
+  const auto ended = watches_.extract(operation);
+  lock.unlock();
+}
+
+Result<void> Session::query(std::uint64_t operation, const std::string& caller, Bytes question,
+                            Freshness wanted) {
+  QueryCompletion done = completion_of(operation);
   if (client_ != nullptr) {
     client_->query(question, wanted, std::move(done));
     return ok();
@@ -257,6 +302,8 @@ Result<void> Session::close() {
 }
 
 void Session::stop() {
+  watches_.clear();
+  reader_.reset();
   pulse_.reset();
   service_.reset();
   client_.reset();

@@ -1,4 +1,4 @@
-// The native half of Session.java: a Service with a state machine in Java, or a Client.
+// The native half of Session.java: a Service with a machine in Java, a Client, or a LogReader.
 //
 // Threads: any. Session.java calls stop() when no other call is under way, and then only events().
 // Errors:  those of the library. Transactions and queries are answered in the event queue.
@@ -8,6 +8,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "java/native/java_machine.h"
 #include "varve/client.h"
 #include "varve/engine.h"
+#include "varve/log_reader.h"
 #include "varve/replica.h"
 #include "varve/service.h"
 
@@ -85,11 +87,14 @@ class Pulse {
 
 class Session {
  public:
-  // One of the two, once. `options`: see named_options.h.
+  // One of the three, once. `options`: see named_options.h.
   Result<void> start_replica(std::string_view options, SharedObject callbacks,
                              std::unique_ptr<JavaMachine> machine);
   Result<void> open_client(std::string_view options, SharedObject peer);
+  // `place` lacks the journal and the certificates, which are in the options of a client.
+  Result<void> open_reader(std::string_view options, SharedObject peer, LogReaderOptions place);
 
+  LogReader& reader() { return *reader_; }
   EventQueue& events() { return events_; }
 
   // `epoch`: of the Leadership that submits; 0: the endpoint does. False: the queue is full.
@@ -99,6 +104,10 @@ class Session {
   // `caller` is empty, unless a test names it at a replica.
   Result<void> query(std::uint64_t operation, const std::string& caller, Bytes question,
                      Freshness wanted);
+  Result<void> call(std::uint64_t operation, const std::string& caller, Bytes message);
+  // The operation gets an event for each answer, until unwatch().
+  Result<void> watch(std::uint64_t operation, Bytes question);
+  void unwatch(std::uint64_t operation);
 
   // kBusy: the start has not ended.
   Result<Service*> service() const;
@@ -122,6 +131,7 @@ class Session {
   std::shared_ptr<Term> term(Epoch epoch) const;
   bool submit_in_reign(Epoch epoch, SubmissionLine::Place place,
                        const std::function<bool(const Reign&, Engine::Completion)>& attempt);
+  QueryCompletion completion_of(std::uint64_t operation);
   LogSink log();
   StoreOpener stores() const;
   void on_active(Reign reign);
@@ -142,6 +152,8 @@ class Session {
   std::unique_ptr<Service> service_;
   std::atomic<Service*> started_ = nullptr;  // the listener may ask before service_ is set
   std::unique_ptr<Client> client_;
+  std::unique_ptr<LogReader> reader_;
+  std::map<std::uint64_t, QueryWatch> watches_;  // under mutex_
   std::optional<Pulse> pulse_;
 };
 

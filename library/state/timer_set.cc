@@ -122,11 +122,9 @@ void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
     }
     return Reply();
   };
-  MapSet& maps = MapSet::of(maps_);
-  // A machine that has the maps as a member has other state too, which no undo would reach.
-  if (&machine_ == &maps_) return static_cast<void>(maps.transact(change));
-  change();
-  maps.reclaim();
+  // A machine that has the maps as a member has other state too. Only that machine can say that
+  // its whole transaction is undone.
+  MapSet::of(maps_).transact(change);
 }
 
 Result<void> TimerSet::renew(const std::string& key) {

@@ -91,9 +91,9 @@ class Client:
         types = self._types or self._fetch_types()
         headers, body = self._sender.send(request)
         reply = read_reply(headers, body)
-        if reply.answer and QUOTED_NUMBER.search(body) and not types.unquote(route, reply.answer):
+        if reply.fields and QUOTED_NUMBER.search(body) and not types.unquote(route, reply.fields):
             try:  # the program has been upgraded
-                self._fetch_types().unquote(route, reply.answer)
+                self._fetch_types().unquote(route, reply.fields)
             except Error as error:
                 error.may_have_taken_effect = request.has_effect
                 raise

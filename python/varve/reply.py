@@ -11,9 +11,15 @@ Json = dict[str, Any]
 class Reply:
     txid: int  # of the write; or the last transaction in the state that has answered
     code: int
-    answer: Json  # the data, if it has the program's type for answers; else empty
+    fields: Json | None  # the data, if it has the program's type for answers
     data: bytes  # any other data
     tag: str  # identifies the answer to a query
+
+    @property
+    def answer(self) -> Json:
+        """Without a type for answers, the data must be JSON."""
+        answer: Json = json.loads(self.data or b"{}") if self.fields is None else self.fields
+        return answer
 
     @property
     def text(self) -> str:
@@ -22,9 +28,9 @@ class Reply:
 
 def read_reply(headers: Mapping[str, str], body: bytes) -> Reply:
     if "Varve-Txid" in headers:  # the route has no schema
-        return Reply(int(headers["Varve-Txid"]), int(headers["Varve-Code"]), {}, body,
+        return Reply(int(headers["Varve-Txid"]), int(headers["Varve-Code"]), None, body,
                      headers.get("Varve-Tag", ""))
     fields = json.loads(body)
     data = fields.get("data", "").encode() or bytes.fromhex(fields.get("data_hex", ""))
-    return Reply(int(fields["txid"]), int(fields["code"]), fields.get("answer", {}), data,
+    return Reply(int(fields["txid"]), int(fields["code"]), fields.get("answer"), data,
                  fields.get("tag", ""))

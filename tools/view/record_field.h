@@ -1,5 +1,6 @@
-// Prints a record inside a line of JSON: as an object of its fields, or as a string of its bytes
-// when no schema describes them.
+// Prints a record inside a line of JSON: as an object of its fields, or else as its bytes. Those
+// are an object with the field `text` if they are text, and a string of hexadecimal digits
+// otherwise.
 #pragma once
 
 #include "base/text/json_writer.h"

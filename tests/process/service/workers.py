@@ -1,12 +1,14 @@
 #!/usr/bin/env -S python3 -B
 """200 workers keep their leases through each fault of the leader. It needs root.
 
+With --java the program is a class path that has Manager.java.
 Five further workers die with each fault. Each of them expires once, and neither early nor late.
 A leader that lacks the processor time for the handshakes prolongs the leases, so run this alone.
 """
+import collections
 import contextlib
 import datetime
-import json
+import resource
 import signal
 import sys
 import threading
@@ -20,7 +22,7 @@ from cluster import setting
 from faults import in_new_cluster, isolate, parser_of_programs
 from varve import Client
 
-SURVIVORS, DEATHS_PER_FAULT = 200, 5
+DEATHS_PER_FAULT = 5
 LEASE_S, HEARTBEAT_S = 10, 2
 ELECTION_TIMEOUT_S = 2  # the default
 COMMIT_S = 0.1  # a healthy leader commits a due timer within this time
@@ -29,15 +31,21 @@ NO_CHANGE = {"finish": {"worker": PROBE}}
 
 
 class Managers(wards.Ward):
+    def __init__(self, arguments, *more):
+        super().__init__(arguments, *more)
+        self.survivors, self.is_java = arguments.workers, arguments.java
+
     def replica_command(self, host):
-        return [self.program, host.replica_config]
+        java = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-cp", self.program, "Manager"]
+        return [*(java if self.is_java else [self.program]), host.replica_config]
 
     def start(self):
         self.varve("cluster client", "--write", PROBE)
         super().start()
 
     def write(self):
-        self.varve("submit", "--profile", f"cluster/{PROBE}/profile.toml", json.dumps(NO_CHANGE))
+        with self.client(PROBE, 0) as probe:
+            probe.submit(NO_CHANGE)
 
     def client(self, name, first_host):
         servers = [setting(host.config, "api") for host in self.hosts]
@@ -130,7 +138,7 @@ def check_times(log, victims, fault_at):
 
 
 def try_faults(ward, failures):
-    numbers = range(SURVIVORS + DEATHS_PER_FAULT * len(FAULTS))
+    numbers = range(ward.survivors + DEATHS_PER_FAULT * len(FAULTS))
     ward.varve("cluster client", "--write", *(f"worker{i}" for i in numbers))
     for host in ward.hosts:
         host.make_disk()
@@ -161,10 +169,17 @@ def try_faults(ward, failures):
         expect_equal(sorted(key for key, _ in expiries_in(log)), sorted(dead), "the expired")
         with failures.going_on("workers"):
             check_times(log, victims, fault_at)
+    writes = collections.Counter(one.get("submitter") for one in log if one["kind"] == "data")
+    expect_equal({writes[name] for name in dead}, {1}, "the writes of each dead worker")
+    expect_equal({writes[one.name] for one in living}, {1}, "the writes of each living worker")
 
 
 def main():
-    arguments = parser_of_programs(__doc__).parse_args()
+    parser = parser_of_programs(__doc__)
+    parser.add_argument("--workers", type=int, default=200, help="that survive")
+    parser.add_argument("--java", action="store_true")
+    arguments = parser.parse_args()
+    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     isolate(arguments.inside)
     failures = Failures()
     in_new_cluster(arguments, "workers", False, failures, try_faults, failures, kind=Managers)

@@ -9,4 +9,9 @@ interface Door {
 
   /** Gives the key's value, linearizably. */
   CompletableFuture<byte[]> read(byte[] key);
+
+  /** Fails unless the key has a lease. Only a client of Varve can do that. */
+  default CompletableFuture<?> renew(byte[] key) {
+    throw new UnsupportedOperationException("this door has no leases");
+  }
 }

@@ -72,10 +72,10 @@ abstract class Host {
         return "{}";
       case "write":
       case "read":
+      case "renew":
         List<Door> doors = doors(Integer.parseInt(words[1]));
-        boolean reads = words[0].equals("read");
         return new Turn(keys)
-            .closedLoop(doors, reads, Integer.parseInt(words[2]), Double.parseDouble(words[3]));
+            .closedLoop(doors, words[0], Integer.parseInt(words[2]), Double.parseDouble(words[3]));
       case "grow":
         keys = Long.parseLong(words[1]);
         return new Turn(keys).fill(member);

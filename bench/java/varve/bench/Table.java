@@ -7,7 +7,7 @@ import varve.MapState;
 import varve.Reply;
 
 /** The state of both systems: a sorted map of entries. An entry is a key and then its value. */
-final class Table extends MapState {
+class Table extends MapState {
   static final int KEY_BYTES = 16;
   static final int VALUE_BYTES = 256;
 
@@ -59,7 +59,7 @@ final class Table extends MapState {
     return Reply.of(0, valueOf(entries.get(key)));
   }
 
-  private void put(byte[] entry) {
+  void put(byte[] entry) {
     entries.put(Arrays.copyOf(entry, KEY_BYTES), entry);
   }
 }

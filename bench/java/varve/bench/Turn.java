@@ -26,11 +26,11 @@ final class Turn {
   }
 
   /** Each answer starts the next call. Returns the figures as JSON. */
-  String closedLoop(List<Door> doors, boolean reads, int inflight, double seconds) {
+  String closedLoop(List<Door> doors, String verb, int inflight, double seconds) {
     long end = began + (long) (seconds * 1e9);
     underWay.addAndGet(inflight);
     for (int i = 0; i < inflight; i++) {
-      call(doors.get(i % doors.size()), reads, System.nanoTime(), end);
+      call(doors.get(i % doors.size()), verb, System.nanoTime(), end);
     }
     return finish();
   }
@@ -43,7 +43,7 @@ final class Turn {
         LockSupport.parkNanos(due - System.nanoTime());
       }
       underWay.incrementAndGet();
-      call(door, false, due, due);
+      call(door, "write", due, due);
     }
     String figures = finish();
     over.join();
@@ -60,11 +60,15 @@ final class Turn {
     return finish();
   }
 
-  private void call(Door door, boolean reads, long sent, long end) {
+  private void call(Door door, String verb, long sent, long end) {
     long number = (calls.getAndIncrement() * 0x9e3779b97f4a7c15L >>> 32) % keys;
     CompletableFuture<?> answer;
     try {
-      answer = reads ? read(door, number) : door.write(Table.entry(number));
+      if (verb.equals("renew")) {
+        answer = door.renew(Table.key(number));
+      } else {
+        answer = verb.equals("read") ? read(door, number) : door.write(Table.entry(number));
+      }
     } catch (RuntimeException failure) {
       answer = CompletableFuture.failedFuture(failure);
     }
@@ -75,7 +79,7 @@ final class Turn {
           if (failure != null) {
             drained.completeExceptionally(failure);
           } else if (now - end < 0 && !drained.isDone()) {
-            call(door, reads, now, end);
+            call(door, verb, now, end);
           } else {
             leave();
           }

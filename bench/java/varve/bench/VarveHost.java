@@ -41,7 +41,8 @@ final class VarveHost extends Host {
         builder.option(right, List.of("localhost", "client"));
       }
     }
-    replica = withTls(builder, "member").start(table);
+    Table state = options.containsKey("--timers") ? new TimedTable() : table;
+    replica = withTls(builder, "member").start(state);
     return doorOf(replica);
   }
 
@@ -84,6 +85,18 @@ final class VarveHost extends Host {
       @Override
       public CompletableFuture<byte[]> read(byte[] key) {
         return endpoint.query(key).thenApply(answer -> answer.reply().data());
+      }
+
+      @Override
+      public CompletableFuture<?> renew(byte[] key) {
+        return ((Client) endpoint)
+            .call(key)
+            .thenAccept(
+                answer -> {
+                  if (answer.reply().code() != 0) {
+                    throw new IllegalStateException("a key has no lease");
+                  }
+                });
       }
     };
   }

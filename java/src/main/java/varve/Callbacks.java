@@ -2,6 +2,7 @@ package varve;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Collections.emptyList;
 import static java.util.Collections.emptySet;
 import static java.util.Collections.singleton;
 
@@ -64,6 +65,9 @@ final class Callbacks extends Peer {
                 ? maps.overrides("validate", byte[].class)
                 : overrides("validate", ByteBuffer.class))
         .flag(maps != null && maps.overrides("checkSubmitter", String.class, byte[].class))
+        .flag(maps != null && maps.overrides("onCall", Call.class, byte[].class))
+        .flag(maps != null && maps.overrides("gauges", Gauges.class))
+        .list(maps != null ? maps.timerSets : emptyList(), (Timers set) -> out.text(set.name))
         .flag(overrides("view"))
         .flag(maps != null)
         .list(maps != null ? maps.names() : ofPlain, out::text)
@@ -135,6 +139,17 @@ final class Callbacks extends Peer {
     }
   }
 
+  synchronized void expire(int inForce, int set, byte[] key) {
+    changes++;
+    try {
+      enter(inForce);
+      maps.expire(set, new String(key, UTF_8));
+    } catch (Throwable thrown) {
+      failed("The function of a timer", key, thrown);
+      throw thrown;
+    }
+  }
+
   /** After an exception of apply() or upgrade(). Returns null if that has changed the state. */
   synchronized byte[] hasUndone() {
     return hasUndone ? new byte[0] : null;
@@ -174,6 +189,31 @@ final class Callbacks extends Peer {
       session.refusals.keep(Throwables.idOf(true, question), "A query", thrown);
       throw thrown;
     }
+  }
+
+  byte[] call(Object view, long epoch, byte[] caller, byte[] message) {
+    Call call = new Call(new String(caller, UTF_8), new Leadership(session, epoch));
+    try {
+      Reply reply = maps.readIn(madeOf(view), () -> maps.onCall(call, message));
+      return fieldsOf(Objects.requireNonNull(reply, "onCall() has returned null"));
+    } catch (Throwable thrown) {
+      session.refusals.keep(Throwables.idOf(true, message), "A call", thrown);
+      throw thrown;
+    }
+  }
+
+  byte[] gauges(Object view) {
+    Gauges gauges = new Gauges();
+    return maps.readIn(
+        madeOf(view),
+        () -> {
+          maps.gauges(gauges);
+          return gauges.fields.toBytes();
+        });
+  }
+
+  private static View madeOf(Object view) {
+    return view instanceof FailedView ? ((FailedView) view).retry() : (View) view;
   }
 
   synchronized Object save(int inForce) {

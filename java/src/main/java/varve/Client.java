@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 /**
  * Reaches the replicas of a program from another process. It finds the leader, and after a failover
@@ -40,6 +41,25 @@ public final class Client implements Endpoint {
   @Override
   public CompletableFuture<Answer> query(byte[] question, Freshness freshness) {
     return session.query(question, freshness);
+  }
+
+  /**
+   * Asks {@link MapState#onCall} of the leader, and logs nothing. It needs the permission to write.
+   * A call may run twice after a failover.
+   */
+  public CompletableFuture<Answer> call(byte[] message) {
+    return session.callAs("", message);
+  }
+
+  /**
+   * Gives the listener the answer to a query, now and again whenever it changes, also across
+   * failovers. A watch may skip a state, but never the newest state. The listener runs as the
+   * callback of a future does, and gets an answer or an error. After {@link ErrorCode#BUSY} the
+   * watch goes on. Any other error is the last call.
+   */
+  public QueryWatch watch(byte[] question, BiConsumer<Answer, VarveException> listener)
+      throws VarveException {
+    return session.watch(question, listener);
   }
 
   /** It waits up to 5 s for the answers. */

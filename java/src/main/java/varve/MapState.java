@@ -48,6 +48,7 @@ public abstract class MapState implements StateMachine {
   private static final int MAPS_MAX = 200; // the engine notes a checksum of each
 
   final UndoLog undoLog = new UndoLog();
+  final List<Timers> timerSets = new ArrayList<>();
   private final Map<String, StoredMap<?>> maps = new TreeMap<>();
   private final ThreadLocal<Frozen> queried = new ThreadLocal<>();
   private volatile BooleanSupplier hasReplica; // null: it has never had one
@@ -103,6 +104,25 @@ public abstract class MapState implements StateMachine {
     return new StateMap<>(map.stored, tree, both);
   }
 
+  /**
+   * Declares a set of timers. Images name it, so keep the name.
+   *
+   * @param name up to 57 small letters, digits and underscores
+   */
+  protected final Timers timers(String name, Timers.OnExpiry onExpiry) {
+    checkIsBeforeStart("the timers \"" + name + "\"");
+    if (!name.matches("[a-z0-9_]{1,57}") || timerSets.stream().anyMatch(s -> s.name.equals(name))) {
+      throw new IllegalArgumentException(
+          String.format(
+              "declaring the timers \"%s\": each set needs a name of its own, of up to 57 small"
+                  + " letters, digits and underscores",
+              name));
+    }
+    Timers set = new Timers(this, timerSets.size(), name, Objects.requireNonNull(onExpiry));
+    timerSets.add(set);
+    return set;
+  }
+
   /** Changes the maps. It has the duties of {@link StateMachine#apply}. */
   protected abstract Reply apply(long txid, byte[] transaction) throws Exception;
 
@@ -132,9 +152,7 @@ public abstract class MapState implements StateMachine {
    * replay. A query gets the time of the last transaction. Without a replica it is the epoch.
    */
   protected final Instant transactionTime() {
-    if (queried.get() == null) {
-      checkIsInTransaction("transactionTime()");
-    }
+    checkHasView("transactionTime()");
     long micros = hasReplica == null ? 0 : StateMachines.unchecked(Native::transactionTime);
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
@@ -146,6 +164,17 @@ public abstract class MapState implements StateMachine {
   protected Reply query(byte[] question) throws Exception {
     throw new UnsupportedOperationException("this program answers no queries");
   }
+
+  /**
+   * Answers {@link Client#call} at the leader, without the log. It reads the maps as {@link #query}
+   * does, and may {@linkplain Timers#renew renew} leases. Several calls run at once.
+   */
+  protected Reply onCall(Call call, byte[] message) throws Exception {
+    throw new UnsupportedOperationException("this program answers no calls");
+  }
+
+  /** Adds lines to /metrics, about once a second. It reads the maps as {@link #query} does. */
+  protected void gauges(Gauges gauges) throws Exception {}
 
   /** Changes the maps for that version, as {@link StateMachine#upgrade}. */
   protected void upgradeTo(int version) throws Exception {}
@@ -169,6 +198,9 @@ public abstract class MapState implements StateMachine {
     } catch (Rollback rollback) {
       if (!takeHasUndone()) {
         throw rollback;
+      }
+      if (!timerSets.isEmpty() && hasReplica()) {
+        timerSets.get(0).undoAll();
       }
       return rollback.reply;
     }
@@ -331,6 +363,41 @@ public abstract class MapState implements StateMachine {
     return (StoredMap<V>) ((Frozen) view).copies.get(map.name);
   }
 
+  void expire(int set, String key) {
+    transact(
+        () -> {
+          timerSets.get(set).onExpiry.expire(key);
+          return null;
+        });
+  }
+
+  /** Meanwhile the maps show that view to this thread. */
+  <T> T readIn(View view, Callable<T> method) {
+    queried.set((Frozen) view);
+    try {
+      return StateMachines.unchecked(method);
+    } finally {
+      queried.set(null);
+    }
+  }
+
+  boolean hasReplica() {
+    return hasReplica != null;
+  }
+
+  void checkIsInTransaction(String what) {
+    if (caller != Thread.currentThread() || isRebuilding) {
+      throw new IllegalStateException(what + " needs a transaction: do that in apply()");
+    }
+  }
+
+  /** A transaction has the live state, and a query or a call has its view. */
+  void checkHasView(String what) {
+    if (queried.get() == null) {
+      checkIsInTransaction(what);
+    }
+  }
+
   boolean isRebuilding() {
     return isRebuilding;
   }
@@ -345,12 +412,6 @@ public abstract class MapState implements StateMachine {
   private void checkIsBeforeStart(String what) {
     if (hasReplica != null || caller != null) {
       throw new IllegalStateException("declare " + what + " before the start");
-    }
-  }
-
-  private void checkIsInTransaction(String method) {
-    if (caller != Thread.currentThread() || isRebuilding) {
-      throw new IllegalStateException(method + " has no result here: call it in apply()");
     }
   }
 
@@ -396,7 +457,7 @@ public abstract class MapState implements StateMachine {
     try {
       field.setAccessible(true);
       Object value = field.get(this);
-      if (value instanceof StateMap) {
+      if (value instanceof StateMap || value instanceof Timers) {
         return false;
       }
       return !Modifier.isFinal(modifiers)
@@ -405,6 +466,7 @@ public abstract class MapState implements StateMachine {
       Class<?> type = field.getType();
       boolean mayBeMap = Map.class.isAssignableFrom(type) && type.isAssignableFrom(StateMap.class);
       return !mayBeMap
+          && type != Timers.class
           && !(Modifier.isFinal(modifiers) && (type == Codec.class || Immutables.includeAll(type)));
     }
   }
@@ -420,14 +482,7 @@ public abstract class MapState implements StateMachine {
 
     @Override
     public Reply query(ByteBuffer question) {
-      queried.set(this);
-      try {
-        return state.query(Bytes.of(question));
-      } catch (Exception e) {
-        throw Throwables.unchecked(e);
-      } finally {
-        queried.set(null);
-      }
+      return readIn(this, () -> state.query(Bytes.of(question)));
     }
   }
 }

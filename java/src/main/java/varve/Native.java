@@ -48,6 +48,22 @@ final class Native {
   /** In microseconds since 1970. */
   static native long transactionTime() throws VarveException;
 
+  /** See java/native/java_timers.h. */
+  static native long timers(int set, int verb, byte[] key, long number) throws VarveException;
+
+  static native void call(long handle, long operation, byte[] caller, byte[] message)
+      throws VarveException;
+
+  static native void watch(long handle, long operation, byte[] question) throws VarveException;
+
+  static native void unwatch(long handle, long operation) throws VarveException;
+
+  static native void openReader(
+      long handle, byte[] options, Peer peer, byte[] token, long from, boolean withExpiries)
+      throws VarveException;
+
+  static native byte[] nextEntries(long handle, long patienceMs) throws VarveException;
+
   static native Object view(long handle, boolean latest, long txid, long withinMs)
       throws VarveException;
 

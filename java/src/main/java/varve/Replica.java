@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import varve.internal.FieldReader;
 
 /**
@@ -63,6 +64,17 @@ public final class Replica implements Endpoint {
   /** For tests of your permissions: a query for which {@link View#caller} gives this name. */
   public CompletableFuture<Answer> queryAs(String caller, byte[] question) {
     return session.queryAs(caller, question, Freshness.LATEST);
+  }
+
+  /** For tests: as {@link Client#call}, with this name in {@link Call#caller}. */
+  public CompletableFuture<Answer> callAs(String caller, byte[] message) {
+    return session.callAs(caller, message);
+  }
+
+  /** As {@link Client#watch}. */
+  public QueryWatch watch(byte[] question, BiConsumer<Answer, VarveException> listener)
+      throws VarveException {
+    return session.watch(question, listener);
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import varve.internal.Events;
@@ -24,7 +25,7 @@ import varve.internal.Handle;
 
 /**
  * Owns a native Session (java/native/session.h), and the futures of its operations. Transactions
- * have the numbers 1, 2, 3, and queries -1, -2, -3. Those of a Leadership count from 2^62.
+ * have the numbers 1, 2, 3, and other requests -1, -2, -3. Those of a Leadership count from 2^62.
  *
  * <p>Any thread may call it. The thread "varve-events" completes the futures. After the close, when
  * the last call has left, that thread also frees the native object.
@@ -36,6 +37,10 @@ final class Session {
 
   interface Order {
     void run(long handle) throws VarveException;
+  }
+
+  private interface Request {
+    void send(long handle, long number) throws VarveException;
   }
 
   /** Transactions whose futures complete in order. */
@@ -99,6 +104,7 @@ final class Session {
 
   private final AtomicLong lastQuery = new AtomicLong();
   private final Map<Long, Pending> queries = new ConcurrentHashMap<>();
+  private final Map<Long, QueryWatch> watches = new ConcurrentHashMap<>();
 
   // These belong to the thread of the events. A result is an Answer or a VarveException.
   private final Map<Long, Object> earlyResults = new HashMap<>();
@@ -223,19 +229,61 @@ final class Session {
     byte[] name = caller.getBytes(UTF_8);
     Objects.requireNonNull(question, "question");
     Objects.requireNonNull(wanted, "freshness");
-    Pending future = new Pending(this, Throwables.idOf(true, question));
+    return request(
+        question,
+        (at, number) ->
+            Native.query(at, number, name, question, wanted.latest, wanted.txid, wanted.withinMs));
+  }
+
+  /** Only a replica takes a caller. */
+  CompletableFuture<Answer> callAs(String caller, byte[] message) {
+    byte[] name = caller.getBytes(UTF_8);
+    Objects.requireNonNull(message, "message");
+    return request(message, (at, number) -> Native.call(at, number, name, message));
+  }
+
+  private CompletableFuture<Answer> request(byte[] input, Request request) {
+    Pending future = new Pending(this, Throwables.idOf(true, input));
     long number = lastQuery.decrementAndGet();
     queries.put(number, future);
     try {
-      run(
-          at ->
-              Native.query(
-                  at, number, name, question, wanted.latest, wanted.txid, wanted.withinMs));
+      run(at -> request.send(at, number));
     } catch (VarveException e) {
       queries.remove(number);
       future.completeExceptionally(e);
     }
     return future;
+  }
+
+  QueryWatch watch(byte[] question, BiConsumer<Answer, VarveException> listener)
+      throws VarveException {
+    Objects.requireNonNull(question, "question");
+    long number = lastQuery.decrementAndGet();
+    QueryWatch made = new QueryWatch(this, number, Objects.requireNonNull(listener, "listener"));
+    try {
+      run(
+          at -> {
+            watches.put(number, made);
+            Native.watch(at, number, question);
+            if (!watches.containsKey(number)) { // its first answer has ended it meanwhile
+              Native.unwatch(at, number);
+            }
+          });
+    } catch (VarveException e) {
+      watches.remove(number);
+      throw e;
+    }
+    return made;
+  }
+
+  void unwatch(long number) {
+    try {
+      if (watches.remove(number) != null) {
+        run(at -> Native.unwatch(at, number));
+      }
+    } catch (VarveException closed) {
+      // The close ends each native watch.
+    }
   }
 
   /** The program knows that this transaction has failed. */
@@ -326,6 +374,7 @@ final class Session {
       takeUntilUnused();
       Native.stop(handle.address);
       takeUntilUnused();
+      watches.values().forEach(one -> one.tell(closed()));
       Native.free(handle.address);
     } catch (VarveException | RuntimeException | Error e) {
       lost = e;
@@ -384,8 +433,14 @@ final class Session {
   /** A refusal of the binding may overtake the answers before it. */
   private void deliver(long number, Object result) {
     if (number < 0) {
-      queries.get(number).finish(result);
-      queries.remove(number);
+      Pending query = queries.get(number);
+      QueryWatch watched = query == null ? watches.get(number) : null;
+      if (query != null) {
+        query.finish(result);
+        queries.remove(number);
+      } else if (watched != null) {
+        watched.tell(result);
+      }
       return;
     }
     Line line = lineOf(number);
@@ -419,6 +474,7 @@ final class Session {
       }
     }
     queries.values().forEach(future -> future.finish(error));
+    watches.values().forEach(one -> one.tell(closed()));
     log(Events.ERROR, why);
     return null;
   }
