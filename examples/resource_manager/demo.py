@@ -16,6 +16,7 @@ from pathlib import Path
 
 import jobs
 from local_cluster import HOSTS, LocalCluster
+from varve import Client
 
 TOP = Path(__file__).resolve().parents[2]
 WORKERS = [f"worker{number}" for number in range(1, 5)]
@@ -67,7 +68,7 @@ def show(cluster: LocalCluster, tasks: list[Task], failovers: int, outage_s: flo
         cluster.start_worker(name, "--cores", CORES, "--memory-mib", MEMORY_MIB,
                              "--lease-s", LEASE_S)
     print(f"three servers and {len(WORKERS)} workers run in {cluster.home}")
-    ann = cluster.client("ann")
+    ann = Client.from_profile(cluster.home / "cluster/ann/profile.toml")
     moved = jobs.submit(ann, "ann", ["sh", "-c", "until [ -e go ]; do sleep 1; done"], 1, 0)
     for turn in range(failovers):
         for cores, memory_mib, seconds in tasks[turn::failovers]:

@@ -10,8 +10,6 @@ import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
-from varve import Client
-
 HOSTS = ["a.localhost", "b.localhost", "c.localhost"]
 SMALL_LOG = '[log]\nsegment_bytes = "4MiB"\ndisk_reserve_bytes = "1MiB"\nprepared_segments = 1\n'
 
@@ -62,9 +60,6 @@ class LocalCluster:
     def start_worker(self, name: str, *options: object) -> None:
         self.launch(name, sys.executable, "-B", Path(__file__).with_name("worker.py"),
                     ",".join(self.servers), self.home / "cluster" / name, *options)
-
-    def client(self, name: str) -> Client:
-        return Client.from_profile(self.home / "cluster" / name / "profile.toml")
 
     def leader(self) -> str:
         """Waits until both other servers could take over."""

@@ -77,6 +77,13 @@ jvalue JavaCall::value_of(std::string_view bytes) {
   return {.l = array};
 }
 
+jvalue JavaCall::value_of(std::span<char> memory) {
+  const auto size = static_cast<jlong>(memory.size());
+  jobject buffer = lacks_argument_ ? nullptr : own(env_->NewDirectByteBuffer(memory.data(), size));
+  lacks_argument_ = buffer == nullptr;
+  return {.l = buffer};
+}
+
 Result<jobject> JavaCall::invoke_with(const JavaMethod& method, const jvalue* values) {
   jobject result = std::exchange(lacks_argument_, false) ? nullptr : call(method, values);
   if (env_->ExceptionCheck() == JNI_TRUE) return fail(take_exception());

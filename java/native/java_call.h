@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -53,7 +54,8 @@ class JavaCall {
   ~JavaCall();
   JavaCall(const JavaCall&) = delete;
 
-  // An argument is a jint, a jlong, a jobject, or a string_view, which becomes a byte array.
+  // An argument is a jint, a jlong, a jobject, or a string_view, which becomes a byte array. A span
+  // becomes a direct buffer, which Java must not keep.
   template <typename... Arguments>
   Result<jobject> invoke(const JavaMethod& method, Arguments... arguments) {
     if (env_ == nullptr) return fail(ErrorCode::kClosed, "the JVM takes no more threads");
@@ -73,6 +75,7 @@ class JavaCall {
   static jvalue value_of(jlong number) { return {.j = number}; }
   static jvalue value_of(jobject object) { return {.l = object}; }
   jvalue value_of(std::string_view bytes);
+  jvalue value_of(std::span<char> memory);
 
   Result<jobject> invoke_with(const JavaMethod& method, const jvalue* values);
   jobject call(const JavaMethod& method, const jvalue* values);

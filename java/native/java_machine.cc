@@ -73,7 +73,7 @@ class JavaMachine::Producer {
     const SharedObject& records = *records_;
     JavaCall call(*machine_.callbacks_);
     batch_ = call.bytes_of(or_throw(call, call.invoke(machine_.next_records_, records->get())));
-    unread_ = FieldReader(batch_);
+    unread_ = FieldReader(FieldReader(batch_).bytes());
     return unread_.has_more();
   }
 
@@ -253,8 +253,8 @@ void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) c
                    .compress = true};
   if (has_maps_)
     info.check = [this](std::uint32_t, const RecordView& records) -> Result<void> {
-      const std::string fields = fields_of(records);
-      TRY(JavaCall(*callbacks_).invoke(check_, std::string_view(fields)));
+      std::string fields = fields_of(records);
+      TRY(JavaCall(*callbacks_).invoke(check_, std::span<char>(fields)));
       return ok();
     };
   sink.add_section(std::move(info),

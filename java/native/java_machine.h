@@ -113,7 +113,7 @@ class JavaMachine final : public StateMachine {
   const JavaMethod save_{"save", "(I)Ljava/lang/Object;"};
   const JavaMethod next_records_{"nextRecords", "(Ljava/lang/Object;)[B"};
   const JavaMethod reset_{"reset", "(I)V"};
-  const JavaMethod check_{"check", "([B)V"};
+  const JavaMethod check_{"check", "(Ljava/nio/ByteBuffer;)V"};
   const JavaMethod load_{"load", "([B)V"};
   const JavaMethod finish_load_{"finishLoad", "()V"};
 };

@@ -11,8 +11,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-TOP = Path(__file__).resolve().parents[3]
-sys.path += [str(TOP / "examples/resource_manager"), str(TOP / "build/python")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "examples/resource_manager"))
 from local_cluster import HOSTS, LocalCluster  # noqa: E402
 
 

@@ -250,10 +250,12 @@ final class Callbacks extends Peer {
   }
 
   /** Reads a chunk of a new image of a MapState back, while apply() goes on. */
-  void check(byte[] records) {
-    for (FieldReader in = new FieldReader(records); in.hasMore(); ) {
-      MapRecord entry = new MapRecord(in.bytes());
-      maps.mapOfEntry(entry).check(entry);
+  void check(ByteBuffer records) {
+    for (int end = records.limit(); records.limit(end).hasRemaining(); ) {
+      int size = (int) records.order(LITTLE_ENDIAN).getLong();
+      records.limit(records.position() + size);
+      MapRecord entry = new MapRecord(records);
+      maps.mapOfEntry(entry).check(entry.key, entry.value);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
+import varve.internal.FieldWriter;
 
 /** One entry of a MapState in an image. docs/internals/formats.md has the layout. */
 final class MapRecord {
@@ -14,9 +15,10 @@ final class MapRecord {
   final byte[] key;
   final byte[] value;
 
-  MapRecord(byte[] record) {
-    ByteBuffer in = ByteBuffer.wrap(record).order(LITTLE_ENDIAN);
-    check(record.length >= HEAD_BYTES && in.get() == LAYOUT);
+  /** Takes the remaining bytes of the buffer. */
+  MapRecord(ByteBuffer in) {
+    in.order(LITTLE_ENDIAN);
+    check(in.remaining() >= HEAD_BYTES && in.get() == LAYOUT);
     int nameBytes = in.get() & 255;
     int keyBytes = in.getInt();
     int valueBytes = in.getInt();
@@ -30,9 +32,24 @@ final class MapRecord {
   }
 
   static byte[] encode(byte[] map, byte[] key, byte[] value) {
-    ByteBuffer out = ByteBuffer.allocate(HEAD_BYTES + map.length + key.length + value.length);
-    out.order(LITTLE_ENDIAN).put((byte) LAYOUT).put((byte) map.length);
-    return out.putInt(key.length).putInt(value.length).put(map).put(key).put(value).array();
+    ByteBuffer out = ByteBuffer.allocate(sizeOf(map, key, value)).order(LITTLE_ENDIAN);
+    return put(out, map, key, value).array();
+  }
+
+  /** Appends the record as one field, without a copy on the heap. Returns null. */
+  static byte[] write(FieldWriter out, byte[] map, byte[] key, byte[] value) {
+    int size = sizeOf(map, key, value);
+    put(out.number(size).room(size), map, key, value);
+    return null;
+  }
+
+  private static int sizeOf(byte[] map, byte[] key, byte[] value) {
+    return HEAD_BYTES + map.length + key.length + value.length;
+  }
+
+  private static ByteBuffer put(ByteBuffer out, byte[] map, byte[] key, byte[] value) {
+    out.put((byte) LAYOUT).put((byte) map.length).putInt(key.length).putInt(value.length);
+    return out.put(map).put(key).put(value);
   }
 
   private static void check(boolean isSound) {

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import varve.internal.FieldWriter;
 
 /**
  * A state machine that is its maps and its {@link #apply(long, byte[])}. Varve supplies the images,
@@ -231,8 +232,13 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final Iterable<byte[]> save() {
+    return records(null);
+  }
+
+  /** See StoredMap.records(). */
+  Iterable<byte[]> records(FieldWriter out) {
     List<Iterable<byte[]>> parts = new ArrayList<>();
-    maps.values().forEach(map -> parts.add(map.records()));
+    maps.values().forEach(map -> parts.add(map.records(out)));
     return StateMachines.join(parts);
   }
 
@@ -244,7 +250,7 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void load(ByteBuffer record) {
-    MapRecord entry = new MapRecord(Bytes.of(record));
+    MapRecord entry = new MapRecord(record.duplicate());
     mapOfEntry(entry).load(entry);
   }
 

@@ -1,9 +1,11 @@
 package varve;
 
+import static java.nio.ByteOrder.LITTLE_ENDIAN;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -45,6 +47,7 @@ final class Saving {
   private final CompletableFuture<Iterator<byte[]>> records = new CompletableFuture<>();
   private volatile long number = Long.MAX_VALUE; // until save() has returned
   private volatile Throwable failure;
+  private final boolean writesItself; // a step of the iterator appends to the batch
   private boolean hasEnded;
 
   // These belong to the loop.
@@ -53,10 +56,14 @@ final class Saving {
 
   /** Runs on the loop. It waits for the iterator, because an Iterable may read the state then. */
   Saving(StateMachine machine) {
+    // The garbage of a large image would cause a pause of the JVM, so the maps make none.
+    writesItself = machine instanceof MapState;
     Iterable<byte[]> saved =
-        Objects.requireNonNull(within(machine::save), "save() has returned null");
+        writesItself
+            ? ((MapState) machine).records(batch)
+            : Objects.requireNonNull(within(machine::save), "save() has returned null");
     number = NEWEST.incrementAndGet();
-    if (machine instanceof MapState || storesItsElements(saved)) { // no code of the program runs
+    if (writesItself || storesItsElements(saved)) { // no code of the program runs
       records.complete(iteratorOf(saved));
     } else if (!endsInTime(() -> records.complete(iteratorOf(saved)))) {
       fail(
@@ -76,16 +83,18 @@ final class Saving {
     return CURRENT.get();
   }
 
-  /** Returns the next records, and no bytes at the end. */
+  /** Returns one field with the next records, which is empty at the end. Other bytes may follow. */
   byte[] nextBatch() {
     if (hasEnded) {
       throw new IllegalStateException("the records of one save() are good for one pass only");
     }
     batch.clear();
+    batch.number(0);
     hasEnded = true; // also after an exception
     try {
       hasEnded = !within(this::fill);
-      return batch.toBytes();
+      ByteBuffer.wrap(batch.array()).order(LITTLE_ENDIAN).putLong(batch.size() - Long.BYTES);
+      return batch.array();
     } finally {
       if (hasEnded) {
         references.forEach(WeakReference::clear);
@@ -171,12 +180,15 @@ final class Saving {
   private boolean fill() {
     Iterator<byte[]> rest = records.join();
     while (failure == null && batch.size() < BATCH_BYTES && rest.hasNext()) {
-      batch.bytes(rest.next());
+      byte[] record = rest.next();
+      if (!writesItself) {
+        batch.bytes(record);
+      }
     }
     if (failure != null) {
       throw Throwables.unchecked(failure);
     }
-    return batch.size() > 0;
+    return batch.size() > Long.BYTES;
   }
 
   private <T> T within(Supplier<T> code) {

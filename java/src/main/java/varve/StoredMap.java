@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import varve.internal.FieldWriter;
 
 /**
  * The bytes of one map of a MapState, with its indexes, its checksum and its undo. Each key here is
@@ -138,14 +139,19 @@ final class StoredMap<V> {
     return frozenCopy();
   }
 
-  Iterable<byte[]> records() {
+  /** With a writer each step of the iterator appends its record there, and gives null. */
+  Iterable<byte[]> records(FieldWriter out) {
     settle();
-    byte[] nameBytes = name.getBytes(UTF_8);
-    return trees.get(PRIMARY).walk(null, (key, value) -> MapRecord.encode(nameBytes, key, value));
+    byte[] map = name.getBytes(UTF_8);
+    BiFunction<byte[], byte[], byte[]> make =
+        out == null
+            ? (key, value) -> MapRecord.encode(map, key, value)
+            : (key, value) -> MapRecord.write(out, map, key, value);
+    return trees.get(PRIMARY).walk(null, make);
   }
 
   void load(MapRecord record) {
-    check(record);
+    check(record.key.clone(), record.value.clone());
     byte[][] places = placesOf(record.key, record.value);
     if (set(record.key, record.value, NO_PLACES, places) != null) {
       throw new IllegalArgumentException(
@@ -153,11 +159,14 @@ final class StoredMap<V> {
     }
   }
 
-  /** Bytes that the codecs cannot read fail the checkpoint or the load. Any thread may call it. */
-  void check(MapRecord record) {
+  /**
+   * Bytes that the codecs cannot read fail the checkpoint or the load. The codecs get these very
+   * arrays. Any thread may call it.
+   */
+  void check(byte[] key, byte[] value) {
     try {
-      decode(keys, record.key);
-      decode(values, record.value);
+      decodeInPlace(keys, key);
+      decodeInPlace(values, value);
     } catch (Exception e) {
       throw new IllegalArgumentException(
           "the codecs of the map \"" + name + "\" cannot decode an entry of the image: " + e, e);
@@ -170,8 +179,12 @@ final class StoredMap<V> {
   }
 
   static <T> T decode(Codec<T> codec, byte[] stored) {
+    return decodeInPlace(codec, stored.clone());
+  }
+
+  private static <T> T decodeInPlace(Codec<T> codec, byte[] bytes) {
     try {
-      return Objects.requireNonNull(codec.decode(stored.clone()), "decode() has returned null");
+      return Objects.requireNonNull(codec.decode(bytes), "decode() has returned null");
     } catch (Exception e) {
       throw Throwables.unchecked(e);
     }

@@ -47,7 +47,7 @@ public class ImageTest extends World {
             });
     change.run();
     StringBuilder image = new StringBuilder();
-    for (byte[] batch; (batch = saving.nextBatch()).length > 0; ) {
+    for (byte[] batch; (batch = new FieldReader(saving.nextBatch()).bytes()).length > 0; ) {
       for (FieldReader in = new FieldReader(batch); in.hasMore(); ) {
         image.append(in.text());
       }

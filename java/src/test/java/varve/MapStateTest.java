@@ -324,11 +324,11 @@ public class MapStateTest extends World {
     byte[] record = MapRecord.encode(bytes("apps"), bytes("a"), bytes("1"));
     for (int at = 0; at < record.length; at++) {
       byte[] cut = java.util.Arrays.copyOf(record, at);
-      assertThrows(IllegalArgumentException.class, () -> new MapRecord(cut));
+      assertThrows(IllegalArgumentException.class, () -> new MapRecord(ByteBuffer.wrap(cut)));
       byte[] flipped = record.clone();
       flipped[at] ^= (byte) 0x81;
       if (at < 10) { // the image's digests cover the rest
-        assertThrows(IllegalArgumentException.class, () -> new MapRecord(flipped));
+        assertThrows(IllegalArgumentException.class, () -> new MapRecord(ByteBuffer.wrap(flipped)));
       }
     }
   }

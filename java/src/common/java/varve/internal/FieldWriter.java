@@ -54,7 +54,13 @@ public final class FieldWriter {
     return Arrays.copyOf(buffer.array(), buffer.position());
   }
 
-  private ByteBuffer room(int bytes) {
+  /** The writer's own array, of which size() bytes count. The next write changes it. */
+  public byte[] array() {
+    return buffer.array();
+  }
+
+  /** The caller puts that many bytes into the result. */
+  public ByteBuffer room(int bytes) {
     if (buffer.remaining() < bytes) {
       buffer = allocate(2 * buffer.position() + bytes).put(buffer.array(), 0, buffer.position());
     }
