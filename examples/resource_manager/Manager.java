@@ -24,6 +24,7 @@ import varve.Replica;
 import varve.Reply;
 import varve.Rollback;
 import varve.StateMap;
+import varve.StateRange;
 import varve.Timers;
 
 /** The scheduler of manager.h in Java. Its messages are the JSON of manager.capnp. */
@@ -130,16 +131,16 @@ public final class Manager extends MapState {
   private final StateMap<Long, Job> jobs = map("jobs", Codec.LONG, json(Job.class));
   private final Map<String, Long> counters = map("counters", Codec.STRING, Codec.LONG);
 
-  private final StateMap<CompoundKey<String, Long>, Job> byState =
+  private final StateRange<CompoundKey<String, Long>, Job> byState =
       index(jobs, Codec.STRING, job -> job.state);
-  private final StateMap<CompoundKey<String, Long>, Job> byWorker =
+  private final StateRange<CompoundKey<String, Long>, Job> byWorker =
       index(jobs, Codec.STRING, Job::workerIfRunning);
-  private final StateMap<CompoundKey<CompoundKey<String, String>, Long>, Job> byUser =
+  private final StateRange<CompoundKey<CompoundKey<String, String>, Long>, Job> byUser =
       index(
           jobs,
           CompoundKey.codec(Codec.STRING, Codec.STRING),
           job -> CompoundKey.of(job.user, job.state));
-  private final StateMap<CompoundKey<CompoundKey<Integer, Integer>, String>, Room> byRoom =
+  private final StateRange<CompoundKey<CompoundKey<Integer, Integer>, String>, Room> byRoom =
       index(
           workers,
           CompoundKey.codec(Codec.INTEGER, Codec.INTEGER),
@@ -200,10 +201,11 @@ public final class Manager extends MapState {
   protected Reply query(byte[] question) {
     Request request = parse(question, Request.class);
     if (request.job != null) {
-      return pageOf(jobs.subMap(request.job, true, request.job, true).values(), 1);
+      return pageOf(jobs.sorted().subMap(request.job, true, request.job, true).values(), 1);
     }
     Fields list = request.list;
-    StateMap<Long, Job> all = StateMap.startingWith(byUser, CompoundKey.of(list.user, list.state));
+    StateRange<Long, Job> all =
+        StateRange.startingWith(byUser, CompoundKey.of(list.user, list.state));
     return pageOf(all.tailMap(list.after, false).values(), Math.min(list.limit, 255));
   }
 
@@ -213,7 +215,7 @@ public final class Manager extends MapState {
     if (!leases.renew(call.caller())) {
       return UNKNOWN;
     }
-    return pageOf(StateMap.startingWith(byWorker, call.caller()).values(), Integer.MAX_VALUE);
+    return pageOf(StateRange.startingWith(byWorker, call.caller()).values(), Integer.MAX_VALUE);
   }
 
   @Override
@@ -235,7 +237,7 @@ public final class Manager extends MapState {
     if (workers.remove(worker) == null) {
       return;
     }
-    for (Job job : StateMap.startingWith(byWorker, worker).values()) {
+    for (Job job : StateRange.startingWith(byWorker, worker).values()) {
       jobs.put(job.id, new Job(job, "queued", worker, job.attempt, 0));
     }
     placeQueued();
@@ -258,7 +260,7 @@ public final class Manager extends MapState {
   /** apply() must be quick: only the oldest jobs get a try, and none that is like a failed one. */
   private void placeQueued() {
     Room failed = null;
-    Iterator<Job> queued = StateMap.startingWith(byState, "queued").values().iterator();
+    Iterator<Job> queued = StateRange.startingWith(byState, "queued").values().iterator();
     for (int tries = 0; tries < 1000 && queued.hasNext(); tries++) {
       Job job = queued.next();
       if (failed != null && job.need.covers(failed) || place(job)) {

@@ -16,7 +16,20 @@
 namespace varve::java {
 namespace {
 
-constexpr const char* kRecordsSection = "records";
+constexpr std::uint32_t kRecordsSection = 1;
+
+// Maps count their sections from 1 too.
+class SinkBehindRecords final : public ImageSink {
+ public:
+  explicit SinkBehindRecords(ImageSink& sink) : sink_(sink) {}
+  void add_section(SectionInfo info, std::vector<RecordProducer> parts) override {
+    info.id += kRecordsSection;
+    sink_.add_section(std::move(info), std::move(parts));
+  }
+
+ private:
+  ImageSink& sink_;
+};
 
 thread_local Running running_here;
 
@@ -113,7 +126,7 @@ Result<Running> Running::on_this_thread() {
 }
 
 Result<std::uint64_t> JavaMachine::serve_timers(const JavaTimers::Request& request) const {
-  CHECK(timers_ != nullptr && running_here.machine == this, request.set);
+  if (timers_ == nullptr) return fail(ErrorCode::kRefused, "the timers are of another replica");
   const JavaView* const view = running_here.view;
   return timers_->serve(request, view == nullptr ? nullptr : view->timers.get(), running_here.call);
 }
@@ -246,11 +259,8 @@ std::string JavaMachine::gauges(const StateView& view) const {
 
 void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {
   const auto& frozen = static_cast<const JavaView&>(*view);
-  if (timers_ != nullptr) timers_->save(frozen.timers, sink);  // with the first ids
   auto producer = std::make_shared<Producer>(*this, frozen.object);
-  SectionInfo info{.id = static_cast<std::uint32_t>(timers_ == nullptr ? 1 : timers_->sets() + 1),
-                   .name = kRecordsSection,
-                   .compress = true};
+  SectionInfo info{.id = kRecordsSection, .name = "records", .compress = true};
   if (has_maps_)
     info.check = [this](std::uint32_t, const RecordView& records) -> Result<void> {
       std::string fields = fields_of(records);
@@ -259,6 +269,8 @@ void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) c
     };
   sink.add_section(std::move(info),
                    {[producer](RecordBuffer& chunk) { return producer->produce(chunk); }});
+  SinkBehindRecords behind(sink);
+  if (timers_ != nullptr) timers_->save(frozen.timers, behind);
 }
 
 // After a failure Callbacks.java refuses all but the next reset.
@@ -272,7 +284,7 @@ Result<void> JavaMachine::load(ImageSource& source) {
   next_chunk_ = 0;
   early_chunks_.clear();
   for (const ImageSource::Section& section : source.sections())
-    if (section.info.name == kRecordsSection)
+    if (section.info.id == kRecordsSection)
       source.consume(section.info.id, [this](std::uint32_t chunk, const RecordView& records) {
         return take_chunk(chunk, records);
       });

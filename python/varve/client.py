@@ -90,7 +90,10 @@ class Client:
         # The first request has no effect, so the client knows its journal before any write.
         types = self._types or self._fetch_types()
         headers, body = self._sender.send(request)
-        reply = read_reply(headers, body)
+        try:
+            reply = read_reply(headers, body)
+        except (ValueError, LookupError, TypeError, RecursionError) as error:
+            raise Error(f"reading the reply: {error!r}", request.has_effect, 200) from None
         if reply.fields and QUOTED_NUMBER.search(body) and not types.unquote(route, reply.fields):
             try:  # the program has been upgraded
                 self._fetch_types().unquote(route, reply.fields)

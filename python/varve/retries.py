@@ -14,6 +14,7 @@ from varve.errors import Error, JournalChanged, Refused, Unavailable
 
 KEY_LASTS_S = 300  # half of the time for which a service keeps an Idempotency-Key
 OTHER_JOURNAL = 412
+TIMEOUTS = (408, 499)
 IDENTITY = ("Varve-Journal", "Varve-Lineage")
 
 
@@ -33,7 +34,8 @@ def error_of_response(status: int, body: bytes) -> Error:
                      fields.get("skipped", False))
     except (ValueError, LookupError, TypeError):
         # A proxy has answered. Only its statuses 4xx say that it has passed nothing on.
-        return Error(f"status {status}: {body[:200]!r}", not 400 <= status < 500, status)
+        is_refusal = 400 <= status < 500 and status not in TIMEOUTS
+        return Error(f"status {status}: {body[:200]!r}", not is_refusal, status)
 
 
 def error_of_failure(failure: exceptions.HTTPError) -> Error:
@@ -45,7 +47,7 @@ def error_of_failure(failure: exceptions.HTTPError) -> Error:
 def is_final(error: Error) -> bool:
     """After 412 another server may still have the right journal."""
     return (error.status is not None and 300 <= error.status < 500
-            and error.status not in (408, OTHER_JOURNAL, 429))
+            and error.status not in (*TIMEOUTS, OTHER_JOURNAL, 429))
 
 
 class Sender:

@@ -102,7 +102,7 @@ class Requests(WithClient):
         proxy = self.proxy()
         client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
         client.submit(put("once"))
-        proxy.pages = [504, 502, 200]
+        proxy.pages = [504, 502, 499, 200]
         self.assertEqual(client.submit({"erase": "once"}).code, 1)  # a second erase would give 0
         self.assertEqual(proxy.pages, [])
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "library/state/timer_set.h"
 #include "tools/console/count_text.h"
 #include "tools/view/record_field.h"
 #include "tools/view/record_values.h"
@@ -12,8 +13,9 @@ namespace varve {
 SectionPrinter::SectionPrinter(Viewer& viewer, const ImageReader& image)
     : viewer_(viewer), image_(image) {
   const std::string& compiled = image_.toc().schema.compiled;
-  if (compiled.empty()) return;
-  auto schema = CompiledSchema::load(as_bytes(compiled));
+  // A program without a schema can still have timers, whose type is Varve's own.
+  auto schema = CompiledSchema::load(
+      as_bytes(compiled.empty() ? schema_of<schema::Timer>().compiled : compiled));
   if (schema)
     schema_ = std::move(*schema);
   else
@@ -26,6 +28,7 @@ void SectionPrinter::begin(const SectionEntry& section) {
   printer_.reset();
   other_printer_.reset();
   if (opaque_ || schema_ == nullptr) return;
+  if (image_.toc().schema.compiled.empty() && !detail::TimerSet::has_timers(section.info())) return;
   const auto type = schema_->struct_type(section.record_type);
   if (!type) {
     viewer_.problem(type.error().within(fmt::format("{}: section {}", image_.path(), section_)));

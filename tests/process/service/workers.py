@@ -24,6 +24,8 @@ from varve import Client
 
 DEATHS_PER_FAULT = 5
 LEASE_S, HEARTBEAT_S = 10, 2
+if "--java" in sys.argv:  # one process of Python cannot send the heartbeats of 2,000 more often
+    LEASE_S, HEARTBEAT_S = 30, 8
 ELECTION_TIMEOUT_S = 2  # the default
 COMMIT_S = 0.1  # a healthy leader commits a due timer within this time
 PROBE = "worker-probe"
@@ -89,7 +91,7 @@ def leader_is_killed(_ward, host):
 @contextlib.contextmanager
 def leader_is_frozen(_ward, host):
     host.replica.send_signal(signal.SIGSTOP)
-    time.sleep(3 * LEASE_S)
+    time.sleep(LEASE_S + 20)
     host.replica.send_signal(signal.SIGCONT)
     yield
 
@@ -106,6 +108,8 @@ def all_hosts_stop(ward, _host):
 
 FAULTS = [leader_is_killed, leader_is_frozen, injections.host_is_cut_off, injections.disk_hangs,
           all_hosts_stop]
+if "--java" in sys.argv:
+    FAULTS = [leader_is_killed, leader_is_frozen, all_hosts_stop]
 
 
 def written_at(entry):

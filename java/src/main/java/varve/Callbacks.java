@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import varve.internal.FieldReader;
 import varve.internal.FieldWriter;
 
@@ -183,7 +184,9 @@ final class Callbacks extends Peer {
 
   byte[] query(Object view, byte[] question) {
     try {
-      Reply reply = QueryCaller.run((View) view, ByteBuffer.wrap(question), true);
+      View made = madeOf(view);
+      Callable<Reply> ask = () -> QueryCaller.run(made, ByteBuffer.wrap(question), true);
+      Reply reply = maps == null ? StateMachines.unchecked(ask) : maps.readForLibrary(made, ask);
       return fieldsOf(Objects.requireNonNull(reply, "query() has returned null"));
     } catch (Throwable thrown) {
       session.refusals.keep(Throwables.idOf(true, question), "A query", thrown);
@@ -194,7 +197,7 @@ final class Callbacks extends Peer {
   byte[] call(Object view, long epoch, byte[] caller, byte[] message) {
     Call call = new Call(new String(caller, UTF_8), new Leadership(session, epoch));
     try {
-      Reply reply = maps.readIn(madeOf(view), () -> maps.onCall(call, message));
+      Reply reply = maps.readForLibrary(madeOf(view), () -> maps.onCall(call, message));
       return fieldsOf(Objects.requireNonNull(reply, "onCall() has returned null"));
     } catch (Throwable thrown) {
       session.refusals.keep(Throwables.idOf(true, message), "A call", thrown);
@@ -204,7 +207,7 @@ final class Callbacks extends Peer {
 
   byte[] gauges(Object view) {
     Gauges gauges = new Gauges();
-    return maps.readIn(
+    return maps.readForLibrary(
         madeOf(view),
         () -> {
           maps.gauges(gauges);

@@ -5,7 +5,7 @@ import java.util.Objects;
 
 /**
  * A key of two parts, in the order of its first part, and then of its second. Either part may be a
- * compound key too. {@link StateMap#startingWith} finds the keys that share their first part.
+ * compound key too. {@link StateRange#startingWith} finds the keys that share their first part.
  *
  * @param <A> the first part
  * @param <B> the second part

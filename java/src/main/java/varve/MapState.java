@@ -47,11 +47,13 @@ import varve.internal.FieldWriter;
  */
 public abstract class MapState implements StateMachine {
   private static final int MAPS_MAX = 200; // the engine notes a checksum of each
+  private static final String TIMERS_SUFFIX = "_timers"; // a set's checksum and section have it
 
   final UndoLog undoLog = new UndoLog();
   final List<Timers> timerSets = new ArrayList<>();
   private final Map<String, StoredMap<?>> maps = new TreeMap<>();
   private final ThreadLocal<Frozen> queried = new ThreadLocal<>();
+  private final ThreadLocal<View> ofLibrary = new ThreadLocal<>(); // whose query it runs here
   private volatile BooleanSupplier hasReplica; // null: it has never had one
   private volatile int version;
   private Thread caller; // of the method that runs; no other thread can find itself here
@@ -68,7 +70,7 @@ public abstract class MapState implements StateMachine {
    * @param name up to 64 letters, digits and underscores
    */
   protected final <K, V> StateMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-    if (!name.matches("\\w{1,64}") || maps.containsKey(name) || maps.size() == MAPS_MAX) {
+    if (!name.matches("\\w{1,64}") || isTaken(name) || maps.size() == MAPS_MAX) {
       throw new IllegalArgumentException(
           String.format(
               "declaring the map \"%s\": each of at most %d maps needs a name of its own, of up to"
@@ -78,31 +80,32 @@ public abstract class MapState implements StateMachine {
     checkIsBeforeStart("the map \"" + name + "\"");
     StoredMap<V> map = new StoredMap<>(this, name, keys, values);
     maps.put(name, map);
-    return new StateMap<>(map, StoredMap.PRIMARY, keys);
+    return new StateMap<>(new StateRange<>(map, StoredMap.PRIMARY, keys));
   }
 
   /**
    * Declares an index of a map. Its keys are the function's result, and then the entry's own key.
    * Varve keeps the index up to date, and makes it anew at each load, so a later build may add or
-   * drop it. See also {@link StateMap#startingWith}.
+   * drop it. See also {@link StateRange#startingWith}.
    *
    * @param keyOf depends on nothing but the value. Its result null leaves the entry out
    */
-  protected final <I, K, V> StateMap<CompoundKey<I, K>, V> index(
+  protected final <I, K, V> StateRange<CompoundKey<I, K>, V> index(
       StateMap<K, V> map, Codec<I> keys, Function<? super V, ? extends I> keyOf) {
     checkIsBeforeStart("an index");
-    if (maps.get(map.stored.name) != map.stored || !map.isWhole() || !map.isEmpty()) {
+    StoredMap<V> stored = map.sorted().stored;
+    if (maps.get(stored.name) != stored || !stored.isEmpty()) {
       throw new IllegalArgumentException("an index needs an empty map of this state, from map()");
     }
-    Codec<CompoundKey<I, K>> both = CompoundKey.codec(keys, map.keys);
+    Codec<CompoundKey<I, K>> both = CompoundKey.codec(keys, map.sorted().keys);
     Objects.requireNonNull(keyOf, "keyOf");
     int tree =
-        map.stored.addIndex(
+        stored.addIndex(
             value -> {
               I key = keyOf.apply(value);
               return key == null ? null : StoredMap.encode(keys, key);
             });
-    return new StateMap<>(map.stored, tree, both);
+    return new StateRange<>(stored, tree, both);
   }
 
   /**
@@ -112,11 +115,11 @@ public abstract class MapState implements StateMachine {
    */
   protected final Timers timers(String name, Timers.OnExpiry onExpiry) {
     checkIsBeforeStart("the timers \"" + name + "\"");
-    if (!name.matches("[a-z0-9_]{1,57}") || timerSets.stream().anyMatch(s -> s.name.equals(name))) {
+    if (!name.matches("[a-z0-9_]{1,57}") || isTaken(name + TIMERS_SUFFIX)) {
       throw new IllegalArgumentException(
           String.format(
               "declaring the timers \"%s\": each set needs a name of its own, of up to 57 small"
-                  + " letters, digits and underscores",
+                  + " letters, digits and underscores, and no map may be NAME_timers",
               name));
     }
     Timers set = new Timers(this, timerSets.size(), name, Objects.requireNonNull(onExpiry));
@@ -377,13 +380,24 @@ public abstract class MapState implements StateMachine {
         });
   }
 
+  /** For the library's own queries and calls. Only these have the view's timers and time too. */
+  <T> T readForLibrary(View view, Callable<T> method) {
+    ofLibrary.set(view);
+    try {
+      return readIn(view, method);
+    } finally {
+      ofLibrary.set(null);
+    }
+  }
+
   /** Meanwhile the maps show that view to this thread. */
-  <T> T readIn(View view, Callable<T> method) {
+  private <T> T readIn(View view, Callable<T> method) {
+    Frozen before = queried.get();
     queried.set((Frozen) view);
     try {
       return StateMachines.unchecked(method);
     } finally {
-      queried.set(null);
+      queried.set(before);
     }
   }
 
@@ -401,6 +415,8 @@ public abstract class MapState implements StateMachine {
   void checkHasView(String what) {
     if (queried.get() == null) {
       checkIsInTransaction(what);
+    } else if (hasReplica != null && queried.get() != ofLibrary.get()) {
+      throw new IllegalStateException(what + " needs Replica.query(), and not View.query()");
     }
   }
 
@@ -413,6 +429,11 @@ public abstract class MapState implements StateMachine {
     boolean result = hasUndone;
     hasUndone = false;
     return result;
+  }
+
+  private boolean isTaken(String name) {
+    return maps.containsKey(name)
+        || timerSets.stream().anyMatch(set -> name.equals(set.name + TIMERS_SUFFIX));
   }
 
   private void checkIsBeforeStart(String what) {
@@ -463,14 +484,16 @@ public abstract class MapState implements StateMachine {
     try {
       field.setAccessible(true);
       Object value = field.get(this);
-      if (value instanceof StateMap || value instanceof Timers) {
+      if (value instanceof StateMap || value instanceof StateRange || value instanceof Timers) {
         return false;
       }
       return !Modifier.isFinal(modifiers)
           || !(value == null || value instanceof Codec || Immutables.include(value));
     } catch (IllegalAccessException | RuntimeException moduleIsClosed) {
       Class<?> type = field.getType();
-      boolean mayBeMap = Map.class.isAssignableFrom(type) && type.isAssignableFrom(StateMap.class);
+      boolean mayBeMap =
+          type == StateMap.class
+              || Map.class.isAssignableFrom(type) && type.isAssignableFrom(StateRange.class);
       return !mayBeMap
           && type != Timers.class
           && !(Modifier.isFinal(modifiers) && (type == Codec.class || Immutables.includeAll(type)));

@@ -1,21 +1,11 @@
 package varve;
 
-import static java.util.Objects.requireNonNull;
-import static varve.KeyRange.NO_BYTES;
-
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.Iterator;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.NoSuchElementException;
 import java.util.function.BiFunction;
 
 /**
- * A map of a {@link MapState}, an index of such a map, or a range of either. It stores bytes, in
- * the order of the keys' bytes. Neither keys nor values may be null. An iterator shows the map as
- * it was when the iterator was made. {@code size()} of a range counts its entries.
+ * A map of a {@link MapState}. It stores bytes, in the order of the keys' bytes. Neither keys nor
+ * values may be null. An iterator shows the map as it was when the iterator was made.
  *
  * <p>Within one transaction a value is an object, as in any map: {@code apps.get(id).attempts++}
  * changes the state. The map encodes such values when the transaction ends, and before each read of
@@ -24,39 +14,18 @@ import java.util.function.BiFunction;
  * @param <K> the keys
  * @param <V> the values
  */
-public final class StateMap<K, V> extends OrderedMap<K, V> implements NavigableMap<K, V> {
-  final StoredMap<V> stored;
-  final Codec<K> keys;
-  private final int tree;
-  private final byte[] prefix; // the first parts that startingWith() has taken off the keys
-  private final KeyRange range; // of whole keys
+public final class StateMap<K, V> extends OrderedMap<K, V> {
+  // This class is no SortedMap. A TreeMap or a PriorityQueue that copies one takes its order, so a
+  // stored log would replay to another state.
+  private final StateRange<K, V> all;
 
-  StateMap(StoredMap<V> stored, int tree, Codec<K> keys) {
-    this(stored, tree, keys, NO_BYTES, KeyRange.ALL);
+  StateMap(StateRange<K, V> all) {
+    this.all = all;
   }
 
-  private StateMap(StoredMap<V> stored, int tree, Codec<K> keys, byte[] prefix, KeyRange range) {
-    this.stored = stored;
-    this.tree = tree;
-    this.keys = keys;
-    this.prefix = prefix;
-    this.range = range;
-  }
-
-  /**
-   * Returns the entries whose keys begin with this part, by the rest of their keys. For an index
-   * these are the entries with that key of the index, by their own keys.
-   */
-  public static <A, B, V> StateMap<B, V> startingWith(
-      StateMap<CompoundKey<A, B>, V> map, A first) {
-    if (!(map.keys instanceof CompoundKey.Parts)) {
-      throw new IllegalArgumentException("the keys' codec is not from CompoundKey.codec()");
-    }
-    CompoundKey.Parts<A, B> parts = (CompoundKey.Parts<A, B>) map.keys;
-    byte[] part = CompoundKey.join(StoredMap.encode(parts.first, requireNonNull(first)), NO_BYTES);
-    byte[] prefix = map.behindPrefix(part);
-    return new StateMap<>(
-        map.stored, map.tree, parts.second, prefix, map.range.startingWith(prefix));
+  /** Returns the same entries as a NavigableMap, for ranges. A change of it changes this map. */
+  public StateRange<K, V> sorted() {
+    return all;
   }
 
   /**
@@ -64,290 +33,51 @@ public final class StateMap<K, V> extends OrderedMap<K, V> implements NavigableM
    * which refuses every change.
    */
   public StateMap<K, V> in(View view) {
-    return new StateMap<>(stored.state.find(stored, view), tree, keys, prefix, range);
+    return new StateMap<>(all.in(view));
+  }
+
+  /** Returns the entry with the lowest key, or null. */
+  public Map.Entry<K, V> firstEntry() {
+    return all.firstEntry();
   }
 
   @Override
   public int size() {
-    Tree<byte[], byte[]> entries = stored.visible().tree(tree);
-    if (range.isAll()) {
-      return entries.size();
-    }
-    int size = 0;
-    for (Iterator<?> all = entries.iterate(range, (key, value) -> key); all.hasNext(); all.next()) {
-      size++;
-    }
-    return size;
-  }
-
-  @Override
-  public boolean isEmpty() {
-    return firstOf(range, (key, value) -> key) == null;
+    return all.size();
   }
 
   @Override
   public boolean containsKey(Object key) {
-    byte[] bytes = bytesIfInRange(key);
-    return bytes != null && stored.visible().tree(tree).get(bytes) != null;
+    return all.containsKey(key);
   }
 
   @Override
   public V get(Object key) {
-    StoredMap<V> map = stored.visible();
-    byte[] bytes = bytesIfInRange(key);
-    byte[] value = bytes == null ? null : map.tree(tree).get(bytes);
-    return value == null ? null : map.lender(tree).apply(bytes, value);
+    return all.get(key);
   }
 
-  /** An index refuses that. */
   @Override
   public V put(K key, V value) {
-    stored.checkMayChange();
-    if (tree != StoredMap.PRIMARY) {
-      throw new UnsupportedOperationException(
-          "put the value into the map \"" + stored.name + "\", and not into its index");
-    }
-    return stored.put(boundOf(key, true), value);
+    return all.put(key, value);
   }
 
-  /** An index removes the entry from its map. */
   @Override
   public V remove(Object key) {
-    stored.checkMayChange();
-    byte[] bytes = bytesIfInRange(key);
-    if (bytes != null && tree != StoredMap.PRIMARY) {
-      bytes = stored.tree(tree).get(bytes) == null ? null : CompoundKey.secondOf(bytes);
-    }
-    return bytes == null ? null : stored.replace(bytes, null);
+    return all.remove(key);
   }
 
   @Override
   public void clear() {
-    stored.checkMayChange();
-    if (isWhole()) {
-      stored.clear();
-      return;
-    }
-    for (byte[] key : stored.tree(tree).walkRange(range, (key, value) -> key)) {
-      stored.replace(tree == StoredMap.PRIMARY ? key : CompoundKey.secondOf(key), null);
-    }
-  }
-
-  /** Compares the bytes of the keys. */
-  @Override
-  public Comparator<? super K> comparator() {
-    Codec<K> codec = keys;
-    Comparator<K> order =
-        Comparator.comparing(key -> StoredMap.encode(codec, key), ByteKeys::compare);
-    return range.descends ? order.reversed() : order;
-  }
-
-  @Override
-  public Map.Entry<K, V> firstEntry() {
-    return firstEntryOf(range);
-  }
-
-  @Override
-  public Map.Entry<K, V> lastEntry() {
-    return firstEntryOf(range.reversed());
-  }
-
-  @Override
-  public Map.Entry<K, V> ceilingEntry(K key) {
-    return firstEntryOf(range.from(bytesOf(key), true));
-  }
-
-  @Override
-  public Map.Entry<K, V> higherEntry(K key) {
-    return firstEntryOf(range.from(bytesOf(key), false));
-  }
-
-  @Override
-  public Map.Entry<K, V> floorEntry(K key) {
-    return firstEntryOf(range.reversed().from(bytesOf(key), true));
-  }
-
-  @Override
-  public Map.Entry<K, V> lowerEntry(K key) {
-    return firstEntryOf(range.reversed().from(bytesOf(key), false));
-  }
-
-  @Override
-  public K firstKey() {
-    return present(firstKeyOf(range));
-  }
-
-  @Override
-  public K lastKey() {
-    return present(firstKeyOf(range.reversed()));
-  }
-
-  @Override
-  public K ceilingKey(K key) {
-    return firstKeyOf(range.from(bytesOf(key), true));
-  }
-
-  @Override
-  public K higherKey(K key) {
-    return firstKeyOf(range.from(bytesOf(key), false));
-  }
-
-  @Override
-  public K floorKey(K key) {
-    return firstKeyOf(range.reversed().from(bytesOf(key), true));
-  }
-
-  @Override
-  public K lowerKey(K key) {
-    return firstKeyOf(range.reversed().from(bytesOf(key), false));
-  }
-
-  @Override
-  public Map.Entry<K, V> pollFirstEntry() {
-    stored.checkMayChange();
-    K key = firstKeyOf(range);
-    return key == null ? null : new SimpleImmutableEntry<>(key, remove(key));
-  }
-
-  @Override
-  public Map.Entry<K, V> pollLastEntry() {
-    return descendingMap().pollFirstEntry();
-  }
-
-  @Override
-  public StateMap<K, V> descendingMap() {
-    return with(range.reversed());
-  }
-
-  @Override
-  public StateMap<K, V> subMap(K from, boolean fromInclusive, K to, boolean toInclusive) {
-    if (comparator().compare(requireNonNull(from), requireNonNull(to)) > 0) {
-      throw new IllegalArgumentException("the range ends at " + to + ", before its start " + from);
-    }
-    KeyRange tail = range.from(boundOf(from, fromInclusive), fromInclusive);
-    return with(tail.until(boundOf(to, toInclusive), toInclusive));
-  }
-
-  @Override
-  public StateMap<K, V> subMap(K from, K to) {
-    return subMap(from, true, to, false);
-  }
-
-  @Override
-  public StateMap<K, V> headMap(K to, boolean inclusive) {
-    return with(range.until(boundOf(to, inclusive), inclusive));
-  }
-
-  @Override
-  public StateMap<K, V> headMap(K to) {
-    return headMap(to, false);
-  }
-
-  @Override
-  public StateMap<K, V> tailMap(K from, boolean inclusive) {
-    return with(range.from(boundOf(from, inclusive), inclusive));
-  }
-
-  @Override
-  public StateMap<K, V> tailMap(K from) {
-    return tailMap(from, true);
-  }
-
-  @Override
-  public NavigableSet<K> keySet() {
-    return new NavigableKeys<>(this, super.keySet());
-  }
-
-  @Override
-  public NavigableSet<K> navigableKeySet() {
-    return keySet();
-  }
-
-  @Override
-  public NavigableSet<K> descendingKeySet() {
-    return descendingMap().keySet();
+    all.clear();
   }
 
   @Override
   <T> Iterable<T> walk(K first, BiFunction<K, V, T> make) {
-    StoredMap<V> map = stored.visible();
-    KeyRange rest = first == null ? range : range.from(bytesOf(first), true);
-    Tree<byte[], byte[]> entries = map.tree(tree);
-    BiFunction<byte[], byte[], V> lender = map.lender(tree);
-    return entries.walkRange(
-        rest, (key, value) -> make.apply(keyOf(key), lender.apply(key, value)));
+    return all.walk(first, make);
   }
 
   @Override
   Iterable<K> walkKeys() {
-    return stored.visible().tree(tree).walkRange(range, (key, value) -> keyOf(key));
-  }
-
-  @Override
-  boolean knowsSize() {
-    return range.isAll();
-  }
-
-  boolean isWhole() {
-    return tree == StoredMap.PRIMARY && range.isAll();
-  }
-
-  private StateMap<K, V> with(KeyRange other) {
-    return new StateMap<>(stored, tree, keys, prefix, other);
-  }
-
-  private <T> T firstOf(KeyRange some, BiFunction<byte[], byte[], T> make) {
-    Iterator<T> all = stored.visible().tree(tree).iterate(some, make);
-    return all.hasNext() ? all.next() : null;
-  }
-
-  private K firstKeyOf(KeyRange some) {
-    return firstOf(some, (key, value) -> keyOf(key));
-  }
-
-  private Map.Entry<K, V> firstEntryOf(KeyRange some) {
-    StoredMap<V> map = stored.visible();
-    return firstOf(
-        some,
-        (key, value) -> new SimpleImmutableEntry<>(keyOf(key), map.lender(tree).apply(key, value)));
-  }
-
-  private static <K> K present(K key) {
-    if (key == null) {
-      throw new NoSuchElementException("the map is empty");
-    }
-    return key;
-  }
-
-  private K keyOf(byte[] whole) {
-    return StoredMap.decode(
-        keys, prefix.length == 0 ? whole : Arrays.copyOfRange(whole, prefix.length, whole.length));
-  }
-
-  private byte[] bytesOf(K key) {
-    return behindPrefix(StoredMap.encode(keys, requireNonNull(key, "key")));
-  }
-
-  @SuppressWarnings("unchecked")
-  private byte[] bytesIfInRange(Object key) {
-    byte[] bytes = key == null ? null : bytesOf((K) key);
-    return bytes != null && range.contains(bytes) ? bytes : null;
-  }
-
-  private byte[] boundOf(K key, boolean inclusive) {
-    byte[] bytes = bytesOf(key);
-    if (!range.takesBound(bytes, inclusive)) {
-      throw new IllegalArgumentException("the key " + key + " is outside this range");
-    }
-    return bytes;
-  }
-
-  private byte[] behindPrefix(byte[] rest) {
-    if (prefix.length == 0) {
-      return rest;
-    }
-    byte[] whole = Arrays.copyOf(prefix, prefix.length + rest.length);
-    System.arraycopy(rest, 0, whole, prefix.length, rest.length);
-    return whole;
+    return all.walkKeys();
   }
 }

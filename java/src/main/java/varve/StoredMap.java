@@ -12,7 +12,7 @@ import varve.internal.FieldWriter;
 
 /**
  * The bytes of one map of a MapState, with its indexes, its checksum and its undo. Each key here is
- * encoded. A StateMap shows a range of one of its trees.
+ * encoded. A StateRange shows a range of one of its trees.
  */
 final class StoredMap<V> {
   /** The number of the tree that has the keys themselves. Each further tree is an index. */

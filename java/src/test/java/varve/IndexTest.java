@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.Test;
@@ -23,7 +24,7 @@ public class IndexTest {
   /** A job is its queue and a counter. Queue 0 is in no index. */
   private static final class Jobs extends MapState {
     final StateMap<Integer, byte[]> jobs = map("jobs", Codec.INTEGER, Codec.BYTES);
-    final StateMap<CompoundKey<Integer, Integer>, byte[]> byQueue =
+    final StateRange<CompoundKey<Integer, Integer>, byte[]> byQueue =
         index(jobs, Codec.INTEGER, job -> job[0] == 0 ? null : (Integer) (int) job[0]);
     transient Runnable work;
 
@@ -67,7 +68,7 @@ public class IndexTest {
     int key = random.nextInt(KEYS);
     byte queue = (byte) (1 + random.nextInt(QUEUES - 1));
     long seed = random.nextLong();
-    StateMap<Integer, byte[]> ofQueue = StateMap.startingWith(state.byQueue, (int) queue);
+    StateRange<Integer, byte[]> ofQueue = StateRange.startingWith(state.byQueue, (int) queue);
     switch (random.nextInt(8)) {
       case 0:
       case 1:
@@ -78,7 +79,7 @@ public class IndexTest {
         break;
       case 2:
         some(model, seed).values().forEach(job -> job[0] = queue);
-        some(state.jobs, seed).values().forEach(job -> job[0] = queue);
+        some(state.jobs.sorted(), seed).values().forEach(job -> job[0] = queue);
         break;
       case 3: // a loop that changes the index over which it runs
         for (int found : some(copyOf(model, queue), seed).keySet()) {
@@ -94,15 +95,15 @@ public class IndexTest {
         some(ofQueue, seed).clear();
         break;
       case 5:
-        assertEquals(model.floorKey(key), state.jobs.floorKey(key));
+        assertEquals(model.floorKey(key), state.jobs.sorted().floorKey(key));
         assertEquals(copyOf(model, queue).higherKey(key), ofQueue.higherKey(key));
-        assertEquals(some(model, seed).size(), some(state.jobs, seed).size());
+        assertEquals(some(model, seed).size(), some(state.jobs.sorted(), seed).size());
         break;
       case 6:
         assertEquals(printed(some(copyOf(model, queue), seed)), printed(some(ofQueue, seed)));
         break;
       default:
-        assertEquals(printed(some(model, seed)), printed(some(state.jobs, seed)));
+        assertEquals(printed(some(model, seed)), printed(some(state.jobs.sorted(), seed)));
     }
   }
 
@@ -111,7 +112,7 @@ public class IndexTest {
     for (int queue = 1; queue < QUEUES; queue++) {
       assertEquals(
           printed(copyOf(expected, queue)),
-          printed(StateMap.startingWith(jobs.byQueue.in(view), queue)));
+          printed(StateRange.startingWith(jobs.byQueue.in(view), queue)));
     }
   }
 
@@ -159,6 +160,12 @@ public class IndexTest {
           }
         });
     assertEquals(Arrays.asList("1[0, 7]", "2[2, 7]"), printed(state.jobs));
+  }
+
+  @Test
+  public void aCopyOfAMapKeepsTheNaturalOrderOfItsKeys() {
+    assertEquals(null, new PriorityQueue<>(state.jobs.keySet()).comparator());
+    assertEquals(null, new TreeMap<>(state.jobs).comparator());
   }
 
   @Test

@@ -28,11 +28,11 @@ public class MapContractTest {
     final StateMap<CompoundKey<String, String>, String> byUser =
         map("by_user", CompoundKey.codec(Codec.STRING, Codec.STRING), Codec.STRING);
 
-    StateMap<String, String> ofAnn() {
+    StateRange<String, String> ofAnn() {
       for (String neighbour : new String[] {"an", "ann\0", "anna"}) {
         byUser.put(CompoundKey.of(neighbour, ""), "of another user");
       }
-      return StateMap.startingWith(byUser, "ann");
+      return StateRange.startingWith(byUser.sorted(), "ann");
     }
 
     @Override
@@ -44,15 +44,20 @@ public class MapContractTest {
   public static Test suite() {
     TestSuite all = new TestSuite();
     all.addTest(suiteOf("PersistentMap", PersistentMap::new, map -> map, CHANGES));
-    all.addTest(navigable("StateMap", () -> new Words().map));
+    all.addTest(suiteOf("StateMap", () -> new Words().map, map -> map, CHANGES));
+    all.addTest(navigable("StateRange", () -> new Words().map.sorted()));
     all.addTest(suiteOf("frozen", PersistentMap<String, String>::new, PersistentMap::freeze));
-    all.addTest(suiteOf("in a view", () -> new Words().map, m -> m.in(m.stored.state.view())));
+    all.addTest(suiteOf("in a view", () -> new Words().map, MapContractTest::inView));
     all.addTest(suiteOf("by a first part", () -> new Words().ofAnn(), map -> map, CHANGES));
     return all;
   }
 
+  private static StateMap<String, String> inView(StateMap<String, String> map) {
+    return map.in(map.sorted().stored.state.view());
+  }
+
   /** With all ranges, in both directions. */
-  private static Test navigable(String name, Supplier<StateMap<String, String>> empty) {
+  private static Test navigable(String name, Supplier<StateRange<String, String>> empty) {
     return NavigableMapTestSuiteBuilder.using(
             new TestStringSortedMapGenerator() {
               @Override

@@ -6,7 +6,9 @@ import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
+import java.io.InputStream;
 import java.net.URL;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -74,6 +76,12 @@ public class TimersTest extends World {
     }
   }
 
+  private static String textOf(InputStream bytes) {
+    try (Scanner all = new Scanner(bytes, "UTF-8")) {
+      return all.useDelimiter("\\A").next();
+    }
+  }
+
   private static void awaitState(Replica replica, String state) throws Exception {
     while (!read(replica).equals(state)) {
       Thread.sleep(10);
@@ -130,11 +138,20 @@ public class TimersTest extends World {
     expect("apply()", failureOf(replica.query(bytes("change"))).getMessage());
     assertEquals("2 []", read(replica));
     replica.checkpoint();
+    Process viewer =
+        new ProcessBuilder(System.getProperty("varve.tool"), "image", "cat", journal()).start();
+    expect("\"leaseMs\":600000", textOf(viewer.getInputStream()));
+    assertEquals(0, viewer.waitFor());
+    View view = replica.view(View.class, Freshness.LATEST);
+    assertThrows(IllegalStateException.class, () -> view.query(ByteBuffer.allocate(0)));
     write(replica, "lease f 600000");
     replica.close();
     Crew again = new Crew();
     assertEquals("3 []", read(start(again)));
     assertThrows(IllegalStateException.class, again.leases::size);
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> new Crew().map("leases_timers", Codec.LONG, Codec.LONG));
   }
 
   @Test
@@ -145,6 +162,16 @@ public class TimersTest extends World {
     write(replica, "at a 0");
     awaitState(replica, "0 [a]");
     assertEquals(1, replica.status().skipped());
+    replica.checkpoint();
+    for (String[] shown :
+        new String[][] {
+          {"log", "{\"text\":\"at a 0\"}"},
+          {"image", "\"map\":\"expired\",\"key\":\"8000000000000000\",\"value\":{\"text\":\"a\"}"}
+        }) {
+      String tool = System.getProperty("varve.tool");
+      Process viewer = new ProcessBuilder(tool, shown[0], "cat", journal()).start();
+      expect(shown[1], textOf(viewer.getInputStream()));
+    }
   }
 
   @Test
@@ -170,9 +197,7 @@ public class TimersTest extends World {
     URL page = new URL("http://127.0.0.1:" + replica.status().httpPort() + "/metrics");
     for (String text = ""; !text.contains("\ncrew_leases{of=\"a \\\"crew\\\"\"} 1\n"); ) {
       Thread.sleep(100);
-      try (Scanner all = new Scanner(page.openStream(), "UTF-8")) {
-        text = all.useDelimiter("\\A").next();
-      }
+      text = textOf(page.openStream());
     }
   }
 }
