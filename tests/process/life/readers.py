@@ -138,8 +138,7 @@ def follow(now, ask):
 
 @reads("log grep", formats.transaction_table)
 def log_grep(now, ask):
-    word = FOUNDER if now.bank.has_schema else FOUNDER.encode().hex()
-    expect_equal([one["txid"] for one in ask(word, *now.span)],
+    expect_equal([one["txid"] for one in ask(FOUNDER, *now.span)],
                  sorted(txid for txid, one in now.ledger.transactions(now.first, now.txid).items()
                         if one[0] == FOUNDER), "the operator's deposits")
 

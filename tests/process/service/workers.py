@@ -8,7 +8,7 @@ A leader that lacks the processor time for the handshakes prolongs the leases, s
 import collections
 import contextlib
 import datetime
-import resource
+import multiprocessing
 import signal
 import sys
 import threading
@@ -24,7 +24,7 @@ from varve import Client
 
 DEATHS_PER_FAULT = 5
 LEASE_S, HEARTBEAT_S = 10, 2
-if "--java" in sys.argv:  # one process of Python cannot send the heartbeats of 2,000 more often
+if "--java" in sys.argv:  # 2,000 workers in Python need most of a small machine
     LEASE_S, HEARTBEAT_S = 30, 8
 ELECTION_TIMEOUT_S = 2  # the default
 COMMIT_S = 0.1  # a healthy leader commits a due timer within this time
@@ -56,23 +56,48 @@ class Managers(wards.Ward):
                                    patience_s=PATIENCE_S, attempt_s=LEASE_S / 4)
 
 
-class Worker(threading.Thread):
-    """The thread ends when the worker dies, or has lost its lease."""
+class Worker:
+    """A thread of another process. It ends when the worker dies, or has lost its lease."""
 
-    def __init__(self, ward, number):
-        super().__init__(name=f"worker{number}", daemon=True)
-        self.client = ward.client(self.name, number % 3)
-        self.dies = threading.Event()
-        self.renewed_at = 0  # when it sent the last renewal that was acknowledged
-        self.client.submit({"register": {"name": self.name, "leaseMs": LEASE_S * 1000}})
-        self.start()
+    def __init__(self, number):
+        self.name, self.first_host = f"worker{number}", number % 3
+        self.dies, self.has_ended = (multiprocessing.RawValue("b") for _ in range(2))
+        self.last_renewal = multiprocessing.RawValue("d")
 
-    def run(self):
-        while not self.dies.wait(HEARTBEAT_S):
-            sent_at = time.time()
-            if self.client.call({}).code != 0:
-                return
-            self.renewed_at = sent_at
+    @property
+    def renewed_at(self):
+        """When it sent the last renewal that was acknowledged."""
+        return self.last_renewal.value
+
+    def is_alive(self):
+        return not self.has_ended.value
+
+    def run(self, client):
+        try:
+            while not self.dies.value:
+                sent_at = time.time()
+                if client.call({}).code != 0:
+                    return
+                self.last_renewal.value = sent_at
+                time.sleep(HEARTBEAT_S)
+        finally:
+            self.has_ended.value = True
+
+
+def run_workers(ward, workers):
+    for worker in workers:
+        client = ward.client(worker.name, worker.first_host)
+        client.submit({"register": {"name": worker.name, "leaseMs": LEASE_S * 1000}})
+        threading.Thread(target=worker.run, args=[client]).start()
+
+
+def start_workers(ward, numbers):
+    """With more threads in a process, its handshakes would wait too long for Python's lock."""
+    workers = [Worker(number) for number in numbers]
+    for first in range(0, len(workers), 100):
+        multiprocessing.get_context("fork").Process(
+            target=run_workers, args=[ward, workers[first:first + 100]], daemon=True).start()
+    return workers
 
 
 def keep_writing(client):
@@ -147,7 +172,7 @@ def try_faults(ward, failures):
     for host in ward.hosts:
         host.make_disk()
     ward.start()
-    living, dead = [Worker(ward, number) for number in numbers], []
+    living, dead = start_workers(ward, numbers), []
     for first_host in range(3):
         probe = ward.client(PROBE, first_host)
         threading.Thread(target=keep_writing, args=[probe], daemon=True).start()
@@ -159,9 +184,10 @@ def try_faults(ward, failures):
         leader = ward.leader()
         victims = [living.pop() for _ in range(DEATHS_PER_FAULT)]
         for victim in victims:
-            victim.dies.set()
-            victim.join()
+            victim.dies.value = True
             dead.append(victim.name)
+        while any(victim.is_alive() for victim in victims):
+            time.sleep(0.05)
         fault_at = time.time()
         with fault(ward, leader):
             wait_for_renewals(living)
@@ -183,7 +209,6 @@ def main():
     parser.add_argument("--workers", type=int, default=200, help="that survive")
     parser.add_argument("--java", action="store_true")
     arguments = parser.parse_args()
-    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     isolate(arguments.inside)
     failures = Failures()
     in_new_cluster(arguments, "workers", False, failures, try_faults, failures, kind=Managers)
