@@ -69,8 +69,10 @@ void SectionPrinter::print(Bytes record, std::string_view sign, const std::vecto
   } else {
     viewer_.out().write(sign);
   }
-  if (!print_record_field(printer_ ? &*printer_ : nullptr, opaque_, viewer_.options().secrets,
-                          record, json))
+  if (opaque_ && !as_json)
+    print_readable_bytes(record, json);
+  else if (!print_record_field(printer_ ? &*printer_ : nullptr, opaque_, viewer_.options().secrets,
+                               record, json))
     ++undecoded_;
   if (as_json) json.end_object();
   json.end_line();

@@ -82,11 +82,19 @@ void FramePrinter::print(const FrameView& frame) {
       print_control(kind, transactions.bytes(), body);
     else if (!print_record_field(records(), opaque_, options_.secrets, transactions.bytes(), body))
       ++undecoded_;
-    if (options_.matches && !options_.matches(body.whole())) continue;
+    // A pattern may name the text of plain bytes, or their hex.
+    const bool has_readable = opaque_ && frame.header->frame_kind() == FrameKind::kData &&
+                              (options_.matches || !options_.json);
+    JsonWriter readable;
+    if (has_readable) print_readable_bytes(transactions.bytes(), readable);
+    if (options_.matches && !options_.matches(body.whole()) &&
+        !(has_readable && options_.matches(readable.whole())))
+      continue;
     if (options_.json) {
       print_json(*frame.header, transactions, had_effect, time, body);
     } else {
-      print_text(*frame.header, transactions.txid(), had_effect, time, body);
+      print_text(*frame.header, transactions.txid(), had_effect, time,
+                 has_readable ? readable : body);
     }
   }
 }

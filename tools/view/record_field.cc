@@ -39,12 +39,14 @@ bool print_java_entry(Bytes record, JsonWriter& json) {
 
 }  // namespace
 
+void print_readable_bytes(Bytes record, JsonWriter& json) {
+  if (!print_java_entry(record, json)) print_plain_bytes(record, json);
+}
+
 bool print_record_field(const RecordPrinter* printer, bool opaque, Secrets secrets, Bytes record,
                         JsonWriter& json) {
   if (printer != nullptr && printer->print(record, json)) return true;
-  if (opaque) {
-    if (!print_java_entry(record, json)) print_plain_bytes(record, json);
-  } else if (secrets == Secrets::kShow) {
+  if (opaque || secrets == Secrets::kShow) {
     json.hex(record);
   } else {
     json.text(fmt::format("<hidden, {} bytes>", record.size()));

@@ -15,4 +15,8 @@ namespace varve {
 bool print_record_field(const RecordPrinter* printer, bool opaque, Secrets secrets, Bytes record,
                         JsonWriter& json);
 
+// Prints plain bytes for people: a text as an object with the field `text`, an entry of Java's maps
+// by its parts, and all else in hex. The output of --json keeps the hex, which scripts decode.
+void print_readable_bytes(Bytes record, JsonWriter& json);
+
 }  // namespace varve

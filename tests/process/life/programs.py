@@ -101,7 +101,7 @@ class CppBank:
 
 
 class JavaBank:
-    """Bank.java. Its transactions and records are texts."""
+    """Bank.java. Its transactions and records are texts, which the viewers print in hex."""
     has_schema = False
     section = "records"
     poison = ["--text", "poison"]
@@ -122,8 +122,8 @@ class JavaBank:
         return ["--text", account]
 
     def read_transaction(self, printed):
-        return "poison" if printed == {"text": "poison"} else self.read_record(printed)
+        return "poison" if printed == b"poison".hex() else self.read_record(printed)
 
     def read_record(self, printed):
-        account, amount = printed["text"].split()
+        account, amount = bytes.fromhex(str(printed)).decode().split()
         return account, int(amount)

@@ -138,7 +138,8 @@ def follow(now, ask):
 
 @reads("log grep", formats.transaction_table)
 def log_grep(now, ask):
-    expect_equal([one["txid"] for one in ask(FOUNDER, *now.span)],
+    word = FOUNDER if now.bank.has_schema else FOUNDER.encode().hex()
+    expect_equal([one["txid"] for one in ask(word, *now.span)],
                  sorted(txid for txid, one in now.ledger.transactions(now.first, now.txid).items()
                         if one[0] == FOUNDER), "the operator's deposits")
 
