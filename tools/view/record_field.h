@@ -1,6 +1,5 @@
-// Prints a record inside a line of JSON: as an object of its fields, or else as its bytes. Those
-// are an object with the field `text` if they are text, and a string of hexadecimal digits
-// otherwise.
+// Prints a record inside a line of JSON: as an object of its fields, or as a string of its bytes
+// when no schema describes them.
 #pragma once
 
 #include "base/text/json_writer.h"

@@ -101,7 +101,7 @@ class CppBank:
 
 
 class JavaBank:
-    """Bank.java. Its transactions and records are texts, which the viewers print in hex."""
+    """Bank.java. Its transactions and records are texts, which --json has in hex."""
     has_schema = False
     section = "records"
     poison = ["--text", "poison"]
@@ -122,8 +122,14 @@ class JavaBank:
         return ["--text", account]
 
     def read_transaction(self, printed):
-        return "poison" if printed == b"poison".hex() else self.read_record(printed)
+        return "poison" if self.text_of(printed) == "poison" else self.read_record(printed)
+
+    @staticmethod
+    def text_of(printed):
+        if isinstance(printed, dict):
+            return printed["text"]
+        return bytes.fromhex(str(printed)).decode()
 
     def read_record(self, printed):
-        account, amount = bytes.fromhex(str(printed)).decode().split()
+        account, amount = self.text_of(printed).split()
         return account, int(amount)
