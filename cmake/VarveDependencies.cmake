@@ -47,17 +47,17 @@ if(PkgConfig_FOUND)
   varve_need_modules(xxhash libxxhash-dev libxxhash)
   varve_need_modules(zstd libzstd-dev libzstd)
 endif()
-# Only its headers are used, so a user of the installed library does not need it.
+# Only the headers of these two are used, so a user of the installed library needs neither.
 find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h)  # Debian 12's package has no CMake file
 varve_need(TOMLPLUSPLUS_INCLUDE_DIR toml++ libtomlplusplus-dev)
+find_path(RAPIDJSON_INCLUDE_DIR rapidjson/reader.h)
+varve_need(RAPIDJSON_INCLUDE_DIR RapidJSON rapidjson-dev)
 if(VARVE_BUILD_TOOLS OR VARVE_BUILD_TESTS)
   varve_need_package(CLI11 libcli11-dev)
 endif()
 if(VARVE_BUILD_TOOLS)
   varve_need_package(EXPAT libexpat1-dev)
   varve_need_package(nlohmann_json nlohmann-json3-dev)
-else()
-  find_package(nlohmann_json QUIET)  # without it the HTTP interface reads no JSON
 endif()
 if(VARVE_BUILD_TESTS)
   varve_need_package(GTest "libgtest-dev libgmock-dev")

@@ -96,8 +96,8 @@ std::string tag_text(const Answer& answer) {
 
 Result<std::string> message_of(const ApiTypes& types, std::string_view body) {
   if (!types.request) return std::string(body);
-  ASSIGN_OR_RETURN(const Element fields, element_from_json(body, kApiBodyLevelsMax));
-  return build_request(types.schema.get(), *types.request, fields, kApiMessageBytesMax);
+  ASSIGN_OR_RETURN(const Document fields, parse_json(body, kApiBodyLevelsMax));
+  return build_request(*types.request, fields.root(), kApiMessageBytesMax);
 }
 
 // Only the leader's refusal proves that no earlier attempt has used a number (U5). The function of
@@ -153,7 +153,8 @@ Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
     ApiTypes& types = codec.types_.at(route);
     if (info.compiled.empty()) continue;
     ASSIGN_OR_RETURN(types.schema, CompiledSchema::load(as_bytes(info.compiled)));
-    ASSIGN_OR_RETURN(types.request, types.schema->struct_type(info.transaction_type));
+    ASSIGN_OR_RETURN(const auto request, types.schema->struct_type(info.transaction_type));
+    types.request.emplace(types.schema.get(), request, Secrets::kHide);
     if (info.answer_type == 0) continue;
     ASSIGN_OR_RETURN(const capnp::StructSchema answer, types.schema->struct_type(info.answer_type));
     types.answer.emplace(RecordPrinter::of_answers(answer));

@@ -38,7 +38,7 @@ inline constexpr std::uint32_t kApiWaitSecondsMax = 300;
 // The types of one route. Without `request` it takes and gives plain bytes.
 struct ApiTypes {
   std::unique_ptr<CompiledSchema> schema;
-  std::optional<capnp::StructSchema> request;
+  std::optional<RecordPrinter> request;
   std::optional<RecordPrinter> answer;
 };
 

@@ -87,7 +87,7 @@ class OpenApiWriter {
       parameters(which);
       object("requestBody", [&] {
         json_.flag("required", true);
-        content(types.request.has_value(), [&] { reference(*types.request); });
+        content(types.request.has_value(), [&] { reference(types.request->type()); });
       });
       object("responses", [&] { responses(which, types); });
     };

@@ -2,6 +2,4 @@
 varve_library(json
   SOURCES *.cc
   LINKS varve_records)
-if(nlohmann_json_FOUND)
-  target_link_libraries(varve_json PRIVATE nlohmann_json::nlohmann_json)
-endif()
+target_include_directories(varve_json SYSTEM PRIVATE ${RAPIDJSON_INCLUDE_DIR})

@@ -3,30 +3,44 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 namespace varve {
+namespace {
 
-bool Element::may_be(Shape wanted) const {
-  if (is_null) return false;
-  if (shape != Shape::kUnsaid) return shape == wanted;
-  if (wanted != Shape::kList && wanted != Shape::kObject) return children.empty();
+constexpr std::uint8_t kNoDigit = 0xff;
+constexpr auto kHexValues = [] {
+  std::array<std::uint8_t, 256> values{};
+  values.fill(kNoDigit);
+  for (std::uint8_t i = 0; i < 16; ++i) {
+    values[static_cast<unsigned char>("0123456789abcdef"[i])] = i;
+    values[static_cast<unsigned char>("0123456789ABCDEF"[i])] = i;
+  }
+  return values;
+}();
+
+}  // namespace
+
+bool Element::xml_may_be(Shape wanted) const {
+  if (wanted != Shape::kList && wanted != Shape::kObject) return child_count == 0;
   const auto is_item = [](const Element& child) { return child.name == kItemName; };
-  return text.empty() && (wanted == Shape::kObject || std::ranges::all_of(children, is_item));
+  return text.empty() && (wanted == Shape::kObject || std::ranges::all_of(children(), is_item));
 }
 
 std::string Element::described() const {
   if (is_null) return "null";
   if (shape == Shape::kList) return "a list";
-  if (shape == Shape::kObject || !children.empty()) return "an object";
-  if (shape == Shape::kTruth) return text;
-  if (shape == Shape::kNumber) return "the number " + text.substr(0, 40);
+  if (shape == Shape::kObject || child_count > 0) return "an object";
+  if (shape == Shape::kTruth) return std::string(text);
+  if (shape == Shape::kNumber) return fmt::format("the number {}", text.substr(0, 40));
   return fmt::format("the text {:?}", text.substr(0, 40));
 }
 
 const Element* Element::find(std::string_view child) const {
-  const auto found = std::ranges::find(children, child, &Element::name);
-  return found == children.end() ? nullptr : &*found;
+  for (const Element& one : children())
+    if (one.name == child) return &one;
+  return nullptr;
 }
 
 std::string digits_of_integer(std::string_view number) {
@@ -46,13 +60,15 @@ std::string digits_of_integer(std::string_view number) {
 
 std::optional<std::string> bytes_from_hex(std::string_view digits) {
   if (digits.size() % 2 != 0) return std::nullopt;
-  std::string bytes;
-  for (; !digits.empty(); digits.remove_prefix(2)) {
-    std::uint8_t byte = 0;
-    const char* const end = digits.data() + 2;
-    if (std::from_chars(digits.data(), end, byte, 16).ptr != end) return std::nullopt;
-    bytes += static_cast<char>(byte);
+  std::string bytes(digits.size() / 2, '\0');
+  unsigned all = 0;
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    const unsigned high = kHexValues[static_cast<unsigned char>(digits[2 * i])];
+    const unsigned low = kHexValues[static_cast<unsigned char>(digits[(2 * i) + 1])];
+    all |= high | low;
+    bytes[i] = static_cast<char>(high << 4U | low);
   }
+  if (all == kNoDigit) return std::nullopt;
   return bytes;
 }
 

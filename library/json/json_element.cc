@@ -1,152 +1,154 @@
+// RapidJSON parses. It gives the digits of each number, which no double has rounded, and the place
+// of a mistake. It is also only headers, so the jars and the portable builds need no more library.
 #include "library/json/json_element.h"
 
+#ifdef __SSE2__
+#define RAPIDJSON_SSE2
+#endif
+#define RAPIDJSON_NAMESPACE varve_rapidjson  // a program may have another version of its own
+#include <fmt/format.h>
+#include <rapidjson/reader.h>
+
 #include <algorithm>
+#include <cstring>
 #include <new>
 #include <utility>
-#include <vector>
 
+#include "base/text/plain_text.h"
 #include "base/text/utf8.h"
-
-#if __has_include(<nlohmann/json.hpp>)
-#include <nlohmann/json.hpp>
+#include "base/text_parts.h"
 
 namespace varve {
-
 namespace {
 
-// `at` counts from 1.
-std::string malformed_at(std::string_view text, std::size_t at) {
-  const std::string_view before = text.substr(0, at == 0 ? 0 : at - 1);
-  const auto lines = std::ranges::count(before, '\n');
+// The length of the longest beginning that is UTF-8.
+std::size_t well_formed_length(std::string_view text) {
+  std::string_view rest = text;
+  for (take_plain(rest); !rest.empty(); take_plain(rest)) {
+    const std::size_t length = utf8_length(rest);
+    if (length == 0) break;
+    rest.remove_prefix(length);
+  }
+  return text.size() - rest.size();
+}
+
+// True for most inputs, whose texts then need no check.
+bool is_ascii_without_escapes(std::string_view text) {
+  std::uint64_t all = 0;
+  for (std::size_t at = 0; at < text.size(); at += sizeof all) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, text.data() + at, sizeof word);  // the last word ends in the padding
+    all |= word;
+  }
+  return (all & 0x8080808080808080) == 0 && text.find('\\') == text.npos;
+}
+
+// No message quotes the input, which may be long and secret.
+std::string malformed_at(std::string_view text, std::size_t offset) {
+  const std::size_t well_formed = well_formed_length(text);
+  const std::string_view before = text.substr(0, std::min(offset, well_formed));
   std::string mistake =
-      "the JSON is malformed at character " + std::to_string(at - (before.rfind('\n') + 1));
-  if (lines > 0) mistake += " of the entry's line " + std::to_string(lines + 1);
-  while (!text.empty() && utf8_length(text) > 0) text.remove_prefix(utf8_length(text));
-  return text.empty() ? mistake : mistake + "; it is not in UTF-8";
+      fmt::format("the JSON is malformed at character {}", before.size() - before.rfind('\n'));
+  if (const auto lines = std::ranges::count(before, '\n'); lines > 0)
+    mistake += fmt::format(" of the entry's line {}", lines + 1);
+  return well_formed == text.size() ? mistake : mistake + "; it is not in UTF-8";
 }
 
-// The number of children of each list and object, in the order of their beginnings. A vector that
-// grows would take three times their memory.
-std::vector<std::uint32_t> child_counts(std::string_view text) {
-  std::vector<std::uint32_t> counts;
-  std::vector<std::size_t> open;
-  bool is_quoted = false;
-  for (std::size_t at = 0; at < text.size() && open.size() <= kElementDepthMax; ++at) {
-    const char c = text[at];
-    if (c == '\\') ++at;
-    if (c == '"') is_quoted = !is_quoted;
-    if (is_quoted) continue;
-    if (c == '[' || c == '{') {
-      open.push_back(counts.size());
-      counts.push_back(1);
-    }
-    if (open.empty()) continue;
-    if (c == ',' && text[at - 1] != ',') ++counts[open.back()];
-    if (c == ']' || c == '}') open.pop_back();
-  }
-  return counts;
-}
-
-class JsonEvents final : public nlohmann::json_sax<nlohmann::json> {
+// NOLINTBEGIN(readability-identifier-naming): the parser calls these names
+class JsonEvents final : public varve_rapidjson::BaseReaderHandler<varve_rapidjson::UTF8<>> {
  public:
-  JsonEvents(std::string_view text, std::size_t levels_max)
-      : text_(text), levels_max_(levels_max) {}
+  JsonEvents(Document& document, std::size_t levels_max, bool checks_texts)
+      : document_(document), levels_max_(levels_max), checks_texts_(checks_texts) {}
 
-  Element& root() { return root_; }
-  const std::string& mistake() const { return mistake_; }
+  bool is_too_deep() const { return levels_ > levels_max_; }
 
-  bool null() override {
-    add().is_null = true;
+  bool Null() {
+    add(Shape::kUnsaid).is_null = true;
     return true;
   }
-  bool boolean(bool value) override { return add_text(Shape::kTruth, value ? "true" : "false"); }
-  bool number_integer(number_integer_t value) override {
-    add_text(Shape::kNumber, std::to_string(value));
-    // The parser calls this only for a number with a sign.
-    (open_.empty() ? root_ : open_.back()->children.back()).is_negative_zero = value == 0;
+  bool Bool(bool value) {
+    add(Shape::kTruth).text = value ? "true" : "false";
     return true;
   }
-  bool number_unsigned(number_unsigned_t value) override {
-    return add_text(Shape::kNumber, std::to_string(value));
-  }
-  bool number_float(number_float_t, const string_t& digits) override {
-    std::string text = digits;  // with the decimal point of the locale
-    if (const auto point = text.find_first_not_of("0123456789+-eE"); point != std::string::npos)
-      text[point] = '.';
-    return add_text(Shape::kNumber, std::move(text));
-  }
-  bool string(string_t& value) override { return add_text(Shape::kText, std::move(value)); }
-  bool binary(binary_t&) override { return false; }
-  bool key(string_t& name) override {
-    next_name_ = name;
+  bool RawNumber(const char* digits, unsigned size, bool /*copies*/) {
+    Element& number = add(Shape::kNumber);
+    const std::string_view text(digits, size);
+    number.is_negative_zero = text == "-0";
+    number.text = text.substr(number.is_negative_zero ? 1 : 0);
     return true;
   }
-  bool start_object(std::size_t) override { return open(Shape::kObject); }
-  bool end_object() override { return close(); }
-  bool start_array(std::size_t) override { return open(Shape::kList); }
-  bool end_array() override { return close(); }
-  // The library's own text would quote the input, which may be long and secret.
-  bool parse_error(std::size_t at, const std::string&, const nlohmann::json::exception&) override {
-    mistake_ = malformed_at(text_, at);
-    return false;
+  // The parser's own check of UTF-8 is slow, and misses the escape of a lone low surrogate.
+  bool String(const char* text, unsigned size, bool /*copies*/) {
+    add(Shape::kText).text = {text, size};
+    return is_well_formed({text, size});
   }
+  bool Key(const char* text, unsigned size, bool /*copies*/) {
+    next_name_ = {text, size};
+    return is_well_formed({text, size});
+  }
+  bool StartObject() { return open(Shape::kObject); }
+  bool EndObject(unsigned /*members*/) { return close(); }
+  bool StartArray() { return open(Shape::kList); }
+  bool EndArray(unsigned /*items*/) { return close(); }
 
  private:
-  Element& add() {
-    Element& element = open_.empty() ? root_ : open_.back()->children.emplace_back();
-    element.name = std::exchange(next_name_, kItemName);
+  bool is_well_formed(std::string_view text) const {
+    return !checks_texts_ || well_formed_length(text) == text.size();
+  }
+  [[gnu::always_inline]] Element& add(Shape shape) {
+    Element& element = document_.add(std::exchange(next_name_, kItemName));
+    element.shape = shape;
     return element;
   }
-  bool add_text(Shape shape, std::string text) {
-    Element& element = add();
-    element.shape = shape;
-    element.text = std::move(text);
-    return true;
-  }
   bool open(Shape shape) {
-    open_.push_back(&add());
-    open_.back()->shape = shape;
-    if (opened_ < counts_.size() && counts_[opened_] > 1)
-      open_.back()->children.reserve(counts_[opened_]);
-    ++opened_;
-    if (open_.size() > levels_max_)
-      mistake_ =
-          "the JSON is nested too deeply: more than " + std::to_string(levels_max_) + " levels";
-    return mistake_.empty();
+    add(shape);
+    document_.open();
+    return ++levels_ <= levels_max_;
   }
   bool close() {
-    open_.pop_back();
+    document_.close();
+    --levels_;
     return true;
   }
 
-  std::string_view text_;
-  std::size_t levels_max_;
-  std::vector<std::uint32_t> counts_ = child_counts(text_);
-  std::size_t opened_ = 0;
-  Element root_;
-  std::vector<Element*> open_;
-  std::string next_name_{kEntryName};
-  std::string mistake_;
+  Document& document_;
+  const std::size_t levels_max_;
+  const bool checks_texts_;
+  std::size_t levels_ = 0;
+  std::string_view next_name_ = kEntryName;
 };
+// NOLINTEND(readability-identifier-naming)
 
 }  // namespace
 
-Result<Element> element_from_json(std::string_view text, std::size_t levels_max) try {
-  JsonEvents events(text, levels_max);
-  if (!nlohmann::json::sax_parse(text, &events))
-    return fail(ErrorCode::kInvalidArgument, events.mistake());
+Result<Document> parse_json(std::string_view text, std::size_t levels_max) try {
+  constexpr std::size_t kBlockBytes = 16;  // the parser reads whole blocks, also at the end
+  constexpr std::size_t kUsualBytesOfValue = 8;
+  constexpr std::size_t kValuesReservedMax = 128U << 10;
+  if (text.size() > UINT32_MAX) return fail(ErrorCode::kTooLarge, "the JSON has 4 GiB or more");
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  Document document;
+  document.reserve(std::min((text.size() / kUsualBytesOfValue) + 4, kValuesReservedMax));
+  // The parser removes the escapes within this copy, and the elements point into the copy.
+  std::string& copy = document.keep({});
+  copy.reserve(text.size() + kBlockBytes);
+  copy.append(text).append(kBlockBytes, '\0');
+  varve_rapidjson::InsituStringStream input(copy.data());
+  JsonEvents events(document, levels_max, !is_ascii_without_escapes({copy.data(), text.size()}));
+  constexpr unsigned kFlags =
+      varve_rapidjson::kParseInsituFlag | varve_rapidjson::kParseNumbersAsStringsFlag;
+  const auto parsed = varve_rapidjson::Reader().Parse<kFlags>(input, events);
+  if (events.is_too_deep())
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the JSON is nested too deeply: more than {} levels", levels_max));
+  if (parsed.IsError())
+    return fail(ErrorCode::kInvalidArgument, malformed_at(text, parsed.Offset()));
   // The parser takes a zero byte for the end of its input.
-  if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos)
-    return fail(ErrorCode::kInvalidArgument, malformed_at(text, zero + 1));
-  return std::move(events.root());
+  if (input.Tell() != text.size())
+    return fail(ErrorCode::kInvalidArgument, malformed_at(text, input.Tell()));
+  return document;
 } catch (const std::bad_alloc&) {
   return fail(ErrorCode::kTooLarge, "the JSON does not fit into the memory");
 }
 
 }  // namespace varve
-#else
-varve::Result<varve::Element> varve::element_from_json(std::string_view /*text*/,
-                                                       std::size_t /*levels_max*/) {
-  return fail(ErrorCode::kInvalidArgument, "this Varve was built without nlohmann-json3-dev");
-}
-#endif

@@ -8,7 +8,7 @@
 
 namespace varve {
 
-// The element is named kEntryName. Errors: kInvalidArgument; kTooLarge.
-Result<Element> element_from_json(std::string_view text, std::size_t levels_max = kElementDepthMax);
+// The root is named kEntryName. Errors: kInvalidArgument; kTooLarge.
+Result<Document> parse_json(std::string_view text, std::size_t levels_max = kElementDepthMax);
 
 }  // namespace varve

@@ -1,15 +1,17 @@
+// The plans say where each field stands, so the builder asks Cap'n Proto only for memory.
 #include "library/json/record_builder.h"
 
 #include <capnp/any.h>
-#include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <kj/debug.h>
+#include <boost/container/small_vector.hpp>
 
 #include <algorithm>
-#include <cmath>
+#include <bit>
+#include <cstring>
 #include <new>
-#include <type_traits>
 #include <vector>
 
 #include "base/bytes.h"
@@ -18,144 +20,91 @@
 #include "base/result.h"
 #include "base/text/kj_text.h"
 #include "library/json/any_bytes.h"
+#include "library/json/scalar_bits.h"
+#include "library/records/canonical_copy.h"
 #include "library/records/canonical_form.h"
+#include "library/records/record_draft.h"
 
 namespace varve {
-
 namespace {
-
-using Dynamic = capnp::DynamicValue;
 
 constexpr unsigned kOmittedGroupsMax = 500;
 
-// What all parts of one record share.
-struct Building {
-  bool is_request = false;
-  const CompiledSchema* secrets_of = nullptr;
-  std::uint64_t bytes_max = UINT64_MAX;
-  std::uint64_t bytes = 0;
-
-  Result<void> add(std::uint64_t more) {
-    bytes += (more + 7) / 8 * 8;
-    if (bytes <= bytes_max) return ok();
-    return fail(ErrorCode::kTooLarge,
-                fmt::format("the message would have more than {} bytes", bytes_max));
-  }
+struct GivenField {
+  const FieldPlan* field;
+  const Element* value;
+  std::size_t place;  // in the order of RecordPrinter; the members of a union share the last place
 };
+using GivenFields = boost::container::small_vector<GivenField, 8>;
 
-// In a list; at most.
-std::uint64_t bytes_of_element(capnp::Type type) {
-  if (type.isStruct()) {
-    const auto size = type.asStruct().getProto().getStruct();
-    return sizeof(capnp::word) * (size.getDataWordCount() + size.getPointerCount());
-  }
-  return type.isVoid() || type.isBool() || type.isInt8() || type.isUInt8() ? 1 : 8;
+Error unknown_field(capnp::StructSchema type, std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const auto known : type.getFields()) names.push_back(view(known.getProto().getName()));
+  return {ErrorCode::kInvalidArgument,
+          fmt::format("{}: the schema has no such field; here it has {}", name.substr(0, 100),
+                      fmt::join(names, ", "))};
 }
 
-tl::unexpected<Error> not_a(std::string_view expected, const Element& value) {
+// Most inputs have the order of the schema, so the search begins at `next`.
+const FieldPlan* field_named(const StructPlan& plan, std::string_view name, std::size_t next) {
+  for (std::size_t place = next; place < plan.fields.size(); ++place)
+    if (plan.fields[place].name == name) return &plan.fields[place];
+  for (const FieldPlan& member : plan.members)
+    if (member.name == name) return &member;
+  return next == 0 ? nullptr : field_named(plan, name, 0);
+}
+
+// The order in which fields are set decides the bytes of a plain record. That of the input must
+// not.
+Result<void> put_in_order(const StructPlan& plan, GivenFields& given) {
+  // A client with one struct for a whole union sends null for the other members.
+  const auto is_member = [&](const GivenField& one) { return one.place == plan.fields.size(); };
+  if (std::ranges::any_of(given,
+                          [&](auto& one) { return !one.value->is_null && is_member(one); })) {
+    const auto rest = std::ranges::remove_if(given, [&](const GivenField& one) {
+      return one.value->is_null && is_member(one) && !one.field->type.isVoid();
+    });
+    given.erase(rest.begin(), rest.end());
+  }
+  std::ranges::sort(given, {}, &GivenField::place);
+  const auto twice = std::ranges::adjacent_find(given, {}, &GivenField::place);
+  if (twice == given.end()) return ok();
+  const std::string_view one = twice[0].value->name;
+  const std::string_view other = twice[1].value->name;
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("expected {}, found {}", expected, value.described()));
+              one == other ? fmt::format("{}: expected this field only once", one)
+                           : fmt::format("expected only one of {} and {}", one, other));
 }
 
-// JSON has no infinity, and most of its readers round an integer of 64 bits.
-template <typename Number>
-bool may_stand_in_quotes(Number number) {
-  if constexpr (std::is_floating_point_v<Number>) return !std::isfinite(number);
-  return sizeof(Number) == sizeof(std::uint64_t);
+// What the viewers print in place of a secret. An export never has it.
+bool is_hidden_secret(const FieldPlan& field, const Element& value) {
+  return field.hidden && value.text.starts_with("<hidden, ") && value.text.ends_with(" bytes>");
 }
 
-template <typename Number>
-std::optional<Number> number_of_element(const Element& value) {
-  const auto parsed = number_from_text<Number>(value.text);
-  if (parsed || !std::is_integral_v<Number> || value.shape != Shape::kNumber) return parsed;
-  return number_from_text<Number>(digits_of_integer(value.text));
+bool is_pointer(capnp::Type type) {
+  return type.isText() || type.isData() || type.isList() || type.isStruct() || type.isInterface() ||
+         type.isAnyPointer();
 }
 
-template <typename Number>
-Result<void> take_number(const Element& value, Dynamic::Reader& number) {
-  const auto parsed = number_of_element<Number>(value);
-  if (!parsed || !(value.may_be(Shape::kNumber) || may_stand_in_quotes(*parsed)))
-    return not_a("a number that fits the field", value);
-  number = *parsed;
-  return ok();
+// `data` is zero there. A hostile schema can place the field of a group outside of its struct.
+void write_bits(kj::ArrayPtr<kj::byte> data, std::uint64_t offset, unsigned size,
+                std::uint64_t bits) {
+  KJ_REQUIRE(offset + size <= std::uint64_t{8} * data.size(), "a field is outside of its struct");
+  kj::byte* const at = data.begin() + (offset / 8);
+  if (size == 1) *at |= static_cast<kj::byte>((bits & 1U) << (offset % 8));
+  if (size == 8) std::memcpy(at, &bits, 1);
+  if (size == 16) std::memcpy(at, &bits, 2);
+  if (size == 32) std::memcpy(at, &bits, 4);
+  if (size == 64) std::memcpy(at, &bits, 8);
 }
 
-Result<void> take_enumerant(capnp::EnumSchema type, const Element& value, Dynamic::Reader& leaf) {
-  std::optional<std::uint16_t> number;
-  if (value.may_be(Shape::kNumber)) number = number_of_element<std::uint16_t>(value);
-  KJ_IF_MAYBE (known, type.findEnumerantByName({value.text.c_str(), value.text.size()})) {
-    if (value.may_be(Shape::kText)) number = known->getOrdinal();
-  }
-  if (!number) return not_a("a name of the enum", value);
-  leaf = capnp::DynamicEnum(type, *number);
-  return ok();
-}
-
-// `leaf` may point into `value` or `bytes`.
-Result<void> take_leaf(capnp::Type type, const Element& value, std::optional<std::string>& bytes,
-                       Dynamic::Reader& leaf) {
-  using Kind = capnp::schema::Type;
-  switch (type.which()) {
-    case Kind::INT8:
-      return take_number<std::int8_t>(value, leaf);
-    case Kind::INT16:
-      return take_number<std::int16_t>(value, leaf);
-    case Kind::INT32:
-      return take_number<std::int32_t>(value, leaf);
-    case Kind::INT64:
-      return take_number<std::int64_t>(value, leaf);
-    case Kind::UINT8:
-      return take_number<std::uint8_t>(value, leaf);
-    case Kind::UINT16:
-      return take_number<std::uint16_t>(value, leaf);
-    case Kind::UINT32:
-      return take_number<std::uint32_t>(value, leaf);
-    case Kind::UINT64:
-      return take_number<std::uint64_t>(value, leaf);
-    case Kind::FLOAT32:
-      return take_number<float>(value, leaf);
-    case Kind::FLOAT64:
-      return take_number<double>(value, leaf);
-    case Kind::ENUM:
-      return take_enumerant(type.asEnum(), value, leaf);
-    case Kind::VOID:
-      if (!value.is_null && !(value.may_be(Shape::kUnsaid) && value.text.empty()))
-        return not_a("null", value);
-      leaf = capnp::VOID;
-      return ok();
-    case Kind::BOOL:
-      if (!value.may_be(Shape::kTruth) || (value.text != "true" && value.text != "false"))
-        return not_a("true or false", value);
-      leaf = value.text == "true";
-      return ok();
-    case Kind::TEXT:
-      if (!value.may_be(Shape::kText)) return not_a("a text", value);
-      leaf = capnp::Text::Reader(value.text.c_str(), value.text.size());
-      return ok();
-    case Kind::DATA:
-      if (value.may_be(Shape::kText)) bytes = bytes_from_hex(value.text);
-      if (!bytes) return not_a("a text with pairs of hexadecimal digits", value);
-      leaf = capnp::Data::Reader(reinterpret_cast<const kj::byte*>(bytes->data()), bytes->size());
-      return ok();
-    default:
-      return fail(ErrorCode::kInvalidArgument, "a pointer without a type cannot be made from text");
-  }
-}
-
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value,
-                         Building& whole);
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Building& whole);
-
-Dynamic::Builder struct_at(capnp::DynamicStruct::Builder owner, capnp::StructSchema::Field field) {
-  return owner.init(field);
-}
-Dynamic::Builder struct_at(capnp::DynamicList::Builder owner, unsigned index) {
-  return owner[index];
+capnp::ElementSize element_size(unsigned bits) {
+  // The sizes are numbered: none, a bit, and then 1, 2, 4 and 8 bytes.
+  return static_cast<capnp::ElementSize>(bits <= 1 ? bits : std::bit_width(bits) - 2U);
 }
 
 // The inverse of message_with(). A canonical message cannot grow when it is copied.
-template <typename Set>
-Result<void> take_any_pointer(const Element& value, const Set& set) {
+Result<void> fill_any_pointer(capnp::AnyPointer::Builder target, const Element& value) {
   const std::string bytes =
       value.may_be(Shape::kText) ? bytes_from_hex(value.text).value_or("") : "";
   const std::vector<std::byte> aligned(as_bytes(bytes).begin(), as_bytes(bytes).end());
@@ -167,190 +116,230 @@ Result<void> take_any_pointer(const Element& value, const Set& set) {
   const auto box = message.getRoot<capnp::AnyStruct>();
   if (box.getPointerSection().size() != 1 || box.getDataSection().size() != 0)
     return not_a("a struct with one pointer", value);
-  set(box.getPointerSection()[0]);
+  target.set(box.getPointerSection()[0]);
   return ok();
 }
 
-// Sets a field of a struct, or an element of a list.
-template <typename Owner, typename Slot>
-Result<void> fill_slot(Owner owner, Slot slot, capnp::Type type, const Element& value,
-                       Building& whole) {
-  if (type.isStruct())
-    return fill_struct(struct_at(owner, slot).template as<capnp::DynamicStruct>(), value, whole);
-  if (type.isList()) {
-    if (!value.may_be(Shape::kList)) return not_a("a list", value);
-    TRY(whole.add(8 + (value.children.size() * bytes_of_element(type.asList().getElementType()))));
-    Dynamic::Builder list = owner.init(slot, static_cast<unsigned>(value.children.size()));
-    return fill_list(list.as<capnp::DynamicList>(), value, whole);
-  }
-  if (value.shape == Shape::kText) TRY(whole.add(value.text.size() + 1));
-  if (whole.is_request && type.isAnyPointer())
-    return take_any_pointer(value, [&](capnp::AnyPointer::Reader any) { owner.set(slot, any); });
-  std::optional<std::string> bytes;
-  Dynamic::Reader leaf;
-  TRY(take_leaf(type, value, bytes, leaf));
-  // An export has the record's bytes for it, as the imports of all releases expect.
-  if (whole.is_request && value.is_negative_zero && leaf.getType() == Dynamic::FLOAT) leaf = -0.0;
-  if (type.isText() && needs_byte_escapes(value.text)) {
-    bytes = without_byte_escapes(value.text);
-    leaf = capnp::Text::Reader(bytes->c_str(), bytes->size());
-  }
-  owner.set(slot, leaf);
-  return ok();
+void fill_text(capnp::AnyPointer::Builder target, std::string_view text) {
+  KJ_REQUIRE(text.size() < UINT32_MAX, "a text has 4 GiB or more");
+  std::ranges::copy(text, target.initAs<capnp::Text>(static_cast<unsigned>(text.size())).begin());
 }
 
-Result<void> fill_list(capnp::DynamicList::Builder target, const Element& value, Building& whole) {
-  const capnp::Type type = target.getSchema().getElementType();
-  const bool takes_null = whole.is_request && (type.isText() || type.isData() || type.isList());
-  for (unsigned i = 0; i < target.size(); ++i) {
-    if (takes_null && value.children[i].is_null) continue;
-    const Result<void> filled = fill_slot(target, i, type, value.children[i], whole);
-    if (!filled) return fail(filled.error().within(fmt::format("item {}", i + 1)));
+// Fills one message. Throws kj::Exception.
+class MessageFiller {
+ public:
+  MessageFiller(StructPlans& plans, bool is_request, std::uint64_t bytes_max)
+      : plans_(plans), is_request_(is_request), bytes_max_(bytes_max) {}
+
+  Result<void> fill_root(capnp::MessageBuilder& message, capnp::StructSchema type,
+                         const Element& value) {
+    const StructPlan& plan = plans_.of(type);
+    auto root = message.getRoot<capnp::AnyPointer>();
+    return fill_struct(root.initAsAnyStruct(plan.data_words, plan.pointers), type, plan, value);
   }
-  return ok();
-}
 
-bool is_pointer_field(capnp::StructSchema::Field field) {
-  const capnp::Type type = field.getType();
-  return type.isText() || type.isData() || type.isList() || type.isAnyPointer() ||
-         type.isInterface() || (type.isStruct() && !field.getProto().isGroup());
-}
-
-struct GivenField {
-  capnp::StructSchema::Field field;
-  const Element* value;
-
-  // The order of RecordPrinter. The members of a union share the last place.
-  unsigned place() const {
-    const bool in_union =
-        field.getProto().getDiscriminantValue() != capnp::schema::Field::NO_DISCRIMINANT;
-    return in_union ? field.getContainingStruct().getFields().size() : field.getIndex();
+ private:
+  Result<void> fill_struct(capnp::AnyStruct::Builder target, capnp::StructSchema type,
+                           const StructPlan& plan, const Element& value);
+  Result<void> fill_field(capnp::AnyStruct::Builder& target, const FieldPlan& field,
+                          const Element& value);
+  Result<void> fill_pointer(capnp::AnyPointer::Builder target, capnp::Type type,
+                            const Element& value);
+  Result<void> fill_list(capnp::AnyPointer::Builder target, capnp::Type type, const Element& value);
+  Result<std::uint64_t> bits_for(capnp::Type type, const Element& value);
+  Result<void> check_unions(const StructPlan& plan, const Element& value, unsigned& groups_left);
+  bool has_room_for(std::uint64_t more_bytes) {
+    return (bytes_ += (more_bytes + 7) / 8 * 8) <= bytes_max_;
   }
+  tl::unexpected<Error> too_large() const {
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("the message would have more than {} bytes", bytes_max_));
+  }
+
+  StructPlans& plans_;
+  const bool is_request_;
+  const std::uint64_t bytes_max_;
+  std::uint64_t bytes_ = 0;
 };
-
-// The order in which fields are set decides the bytes of a plain record. That of the input must
-// not.
-Result<std::vector<GivenField>> fields_in_order(capnp::StructSchema type, const Element& value) {
-  std::vector<GivenField> given;
-  for (const Element& child : value.children) {
-    KJ_IF_MAYBE (field, type.findFieldByName({child.name.c_str(), child.name.size()})) {
-      given.push_back({*field, &child});
-    } else {
-      std::vector<std::string_view> names;
-      for (const auto known : type.getFields()) names.push_back(view(known.getProto().getName()));
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("{}: the schema has no such field; here it has {}",
-                              child.name.substr(0, 100), fmt::join(names, ", ")));
-    }
-  }
-  // A client with one struct for a whole union sends null for the other members.
-  const auto is_member = [&](const GivenField& one) {
-    return one.place() == type.getFields().size();
-  };
-  if (std::ranges::any_of(given, [&](auto& one) { return !one.value->is_null && is_member(one); }))
-    std::erase_if(given, [&](const GivenField& one) {
-      return one.value->is_null && is_member(one) && !one.field.getType().isVoid();
-    });
-  std::ranges::sort(given, {}, &GivenField::place);
-  const auto twice = std::ranges::adjacent_find(given, {}, &GivenField::place);
-  if (twice == given.end()) return given;
-  const std::string& one = twice[0].value->name;
-  const std::string& other = twice[1].value->name;
-  return fail(ErrorCode::kInvalidArgument,
-              one == other ? one + ": expected this field only once"
-                           : fmt::format("expected only one of {} and {}", one, other));
-}
 
 // Without a member a union would read as its first one. A group that is left out has its unions all
 // the same. `groups_left` bounds the work on a hostile schema.
-Result<void> check_unions(capnp::StructSchema type, const Element& value, unsigned& groups_left) {
-  const auto members = type.getUnionFields();
-  const auto is_given = [&](capnp::StructSchema::Field field) {
-    return value.find(view(field.getProto().getName())) != nullptr;
-  };
-  bool has_member = members.size() == 0;
-  for (const auto member : members) has_member = has_member || is_given(member);
-  if (!has_member) {
+Result<void> MessageFiller::check_unions(const StructPlan& plan, const Element& value,
+                                         unsigned& groups_left) {
+  const auto is_given = [&](const FieldPlan& field) { return value.find(field.name) != nullptr; };
+  if (!plan.members.empty() && std::ranges::none_of(plan.members, is_given)) {
     std::vector<std::string_view> names;
-    for (const auto member : members) names.push_back(view(member.getProto().getName()));
+    for (const FieldPlan& member : plan.members) names.push_back(member.name);
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("expected one of {}", fmt::join(names, ", ")));
   }
-  for (const auto field : type.getNonUnionFields()) {
-    if (!field.getProto().isGroup() || is_given(field)) continue;
+  if (!plan.has_groups) return ok();
+  for (const FieldPlan& field : plan.fields) {
+    if (field.pointer || !field.type.isStruct() || is_given(field)) continue;
     if (groups_left == 0) return fail(ErrorCode::kInvalidArgument, "too many groups are left out");
-    const Result<void> checked = check_unions(field.getType().asStruct(), {}, --groups_left);
-    if (!checked) return fail(checked.error().within(view(field.getProto().getName())));
+    const Result<void> checked = check_unions(plans_.of(field.type.asStruct()), {}, --groups_left);
+    if (!checked) return fail(checked.error().within(field.name));
   }
   return ok();
 }
 
-// What the viewers print in place of a secret. An export never has it.
-bool is_hidden_secret(const CompiledSchema* schema, const GivenField& given) {
-  return schema != nullptr && given.value->text.starts_with("<hidden, ") &&
-         given.value->text.ends_with(" bytes>") && schema->is_secret(given.field);
-}
-
-Result<void> fill_struct(capnp::DynamicStruct::Builder target, const Element& value,
-                         Building& whole) {
+Result<void> MessageFiller::fill_struct(capnp::AnyStruct::Builder target, capnp::StructSchema type,
+                                        const StructPlan& plan, const Element& value) {
   if (!value.may_be(Shape::kObject)) return not_a("an object", value);
-  ASSIGN_OR_RETURN(const auto given, fields_in_order(target.getSchema(), value));
-  unsigned groups_left = kOmittedGroupsMax;
-  TRY(check_unions(target.getSchema(), value, groups_left));
-  for (const auto& [field, child] : given) {
-    if (child->is_null && is_pointer_field(field)) {
-      target.clear(field);  // this also chooses the member of a union
-      continue;
-    }
-    if (is_hidden_secret(whole.secrets_of, {field, child}))
-      return fail(
-          ErrorCode::kInvalidArgument,
-          child->name + ": expected a value, found a hidden secret: print it with --secrets");
-    if (child->shape == Shape::kObject && is_pointer_field(field))
-      TRY(whole.add(bytes_of_element(field.getType())));
-    const Result<void> filled = fill_slot(target, field, field.getType(), *child, whole);
-    if (!filled) return fail(filled.error().within(child->name));
+  GivenFields given;
+  bool is_in_order = true;
+  std::size_t next = 0;
+  for (const Element& child : value.children()) {
+    const FieldPlan* const field = field_named(plan, child.name, next);
+    if (field == nullptr) return fail(unknown_field(type, child.name));
+    const std::size_t place = field->discriminant
+                                  ? plan.fields.size()
+                                  : static_cast<std::size_t>(field - plan.fields.data());
+    is_in_order = is_in_order && place >= next;
+    next = place + 1;
+    given.emplace_back(field, &child, place);
+  }
+  if (!is_in_order) TRY(put_in_order(plan, given));
+  if (unsigned groups_left = kOmittedGroupsMax; plan.has_groups || !plan.members.empty())
+    TRY(check_unions(plan, value, groups_left));
+  for (const GivenField& one : given) {
+    const Result<void> filled = fill_field(target, *one.field, *one.value);
+    if (!filled) return fail(filled.error().within(one.value->name));
   }
   return ok();
 }
 
-std::string string_of(kj::ArrayPtr<const capnp::word> words) {
-  return {words.asChars().begin(), words.asChars().size()};
+Result<void> MessageFiller::fill_field(capnp::AnyStruct::Builder& target, const FieldPlan& field,
+                                       const Element& value) {
+  if (is_request_ && is_hidden_secret(field, value))
+    return fail(ErrorCode::kInvalidArgument,
+                "expected a value, found a hidden secret: print it with --secrets");
+  if (field.discriminant)
+    write_bits(target.getDataSection(), field.discriminant_offset, 16, *field.discriminant);
+  if (field.pointer) {
+    auto pointers = target.getPointerSection();
+    KJ_REQUIRE(*field.pointer < pointers.size(), "a field is outside of its struct");
+    return value.is_null ? ok() : fill_pointer(pointers[*field.pointer], field.type, value);
+  }
+  if (field.type.isStruct()) {
+    const capnp::StructSchema group = field.type.asStruct();
+    return fill_struct(target, group, plans_.of(group), value);
+  }
+  ASSIGN_OR_RETURN(const std::uint64_t bits, bits_for(field.type, value));
+  write_bits(target.getDataSection(), field.offset, bits_of(field.type.which()),
+             bits ^ field.default_bits);
+  return ok();
 }
 
-Result<std::string> build_message(capnp::StructSchema type, const Element& fields,
-                                  RecordLayout layout, Building whole) {
-  try {
-    capnp::MallocMessageBuilder message;
-    const auto root = message.initRoot<capnp::DynamicStruct>(type);
-    TRY(fill_struct(root, fields, whole));
-    if (layout == RecordLayout::kCanonical)
-      return string_of(root.asReader().as<capnp::AnyStruct>().canonicalize());
-    if (message.getSegmentsForOutput().size() == 1)
-      return string_of(message.getSegmentsForOutput()[0]);
-    capnp::MallocMessageBuilder in_one_segment(static_cast<unsigned>(message.sizeInWords()));
-    TRY(fill_struct(in_one_segment.initRoot<capnp::DynamicStruct>(type), fields, whole));
-    return string_of(in_one_segment.getSegmentsForOutput()[0]);
-  } catch (const kj::Exception& error) {
-    const std::string cause = cause_of(error);
-    return fail(reports_lack_of_memory(view(error.getDescription())) ? ErrorCode::kTooLarge
-                                                                     : ErrorCode::kInvalidArgument,
-                cause);
-  } catch (const std::bad_alloc&) {
-    return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");
+Result<std::uint64_t> MessageFiller::bits_for(capnp::Type type, const Element& value) {
+  // An export has the record's bytes for it, as the imports of all releases expect.
+  if (value.is_negative_zero && is_request_ && (type.isFloat32() || type.isFloat64()))
+    return std::uint64_t{1} << (bits_of(type.which()) - 1);
+  return scalar_bits(plans_, type, value);
+}
+
+Result<void> MessageFiller::fill_pointer(capnp::AnyPointer::Builder target, capnp::Type type,
+                                         const Element& value) {
+  if (type.isStruct()) {
+    const capnp::StructSchema schema = type.asStruct();
+    const StructPlan& plan = plans_.of(schema);
+    if (!has_room_for(sizeof(capnp::word) * (plan.data_words + plan.pointers))) return too_large();
+    return fill_struct(target.initAsAnyStruct(plan.data_words, plan.pointers), schema, plan, value);
   }
+  if (type.isList()) return fill_list(target, type.asList().getElementType(), value);
+  if (value.shape == Shape::kText && !has_room_for(value.text.size() + 1)) return too_large();
+  if (type.isText()) {
+    if (!value.may_be(Shape::kText)) return not_a("a text", value);
+    if (needs_byte_escapes(value.text))
+      fill_text(target, without_byte_escapes(value.text));
+    else
+      fill_text(target, value.text);
+    return ok();
+  }
+  if (type.isData()) {
+    const auto bytes = value.may_be(Shape::kText) ? bytes_from_hex(value.text) : std::nullopt;
+    if (!bytes) return not_a("a text with pairs of hexadecimal digits", value);
+    target.setAs<capnp::Data>({reinterpret_cast<const kj::byte*>(bytes->data()), bytes->size()});
+    return ok();
+  }
+  if (is_request_ && type.isAnyPointer()) return fill_any_pointer(target, value);
+  return fail(ErrorCode::kInvalidArgument, "a pointer without a type cannot be made from text");
+}
+
+// `type` is that of the elements.
+Result<void> MessageFiller::fill_list(capnp::AnyPointer::Builder target, capnp::Type type,
+                                      const Element& value) {
+  if (!value.may_be(Shape::kList)) return not_a("a list", value);
+  const unsigned size = value.child_count;
+  const auto each_item = [&value](const auto& fill) -> Result<void> {
+    unsigned index = 0;
+    for (const Element& item : value.children()) {
+      const Result<void> filled = fill(index++, item);
+      if (!filled) return fail(filled.error().within(fmt::format("item {}", index)));
+    }
+    return ok();
+  };
+  if (type.isStruct()) {
+    const capnp::StructSchema schema = type.asStruct();
+    const StructPlan& plan = plans_.of(schema);
+    if (!has_room_for(8 + (sizeof(capnp::word) * (plan.data_words + plan.pointers) * size)))
+      return too_large();
+    auto list = target.initAsListOfAnyStruct(plan.data_words, plan.pointers, size);
+    return each_item(
+        [&](unsigned i, const Element& item) { return fill_struct(list[i], schema, plan, item); });
+  }
+  if (is_pointer(type)) {
+    if (!has_room_for(8 + (sizeof(capnp::word) * size))) return too_large();
+    auto list = target.initAsAnyList(capnp::ElementSize::POINTER, size)
+                    .as<capnp::List<capnp::AnyPointer>>();
+    return each_item([&](unsigned i, const Element& item) {
+      return is_request_ && item.is_null ? ok() : fill_pointer(list[i], type, item);
+    });
+  }
+  const unsigned bits = bits_of(type.which());
+  if (!has_room_for(8 + (std::uint64_t{bits <= 8 ? 1U : 8U} * size))) return too_large();
+  const auto raw = target.initAsAnyList(element_size(bits), size).asReader().getRawBytes();
+  // Cap'n Proto shows the bytes of a list only through a reader.
+  const kj::ArrayPtr<kj::byte> data(const_cast<kj::byte*>(raw.begin()), raw.size());
+  return each_item([&](unsigned i, const Element& item) -> Result<void> {
+    ASSIGN_OR_RETURN(const std::uint64_t one, bits_for(type, item));
+    write_bits(data, std::uint64_t{i} * bits, bits, one);
+    return ok();
+  });
+}
+
+Result<std::string> build_message(const RecordPrinter& schema, const Element& fields,
+                                  RecordLayout layout, MessageFiller filler) try {
+  for (std::size_t words = std::size_t{2} * fields.descendants;;) {
+    RecordDraft message(Bytes(), words);
+    TRY(filler.fill_root(message, schema.type(), fields));
+    if (layout == RecordLayout::kCanonical)
+      return std::string(as_text(CanonicalCopy(message).bytes()));
+    const auto segments = message.getSegmentsForOutput();
+    if (segments.size() == 1)
+      return std::string(segments[0].asChars().begin(), 8 * segments[0].size());
+    // A plain record must grow in one segment, so the second attempt has room for all of it.
+    KJ_REQUIRE(message.sizeInWords() > words, "a message has 4 GiB or more");
+    words = message.sizeInWords();
+  }
+} catch (const kj::Exception& error) {
+  return fail(reports_lack_of_memory(view(error.getDescription())) ? ErrorCode::kTooLarge
+                                                                   : ErrorCode::kInvalidArgument,
+              cause_of(error));
+} catch (const std::bad_alloc&) {
+  return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");
 }
 
 }  // namespace
 
-Result<std::string> build_record(capnp::StructSchema type, const Element& fields,
+Result<std::string> build_record(const RecordPrinter& schema, const Element& fields,
                                  RecordLayout layout) {
-  return build_message(type, fields, layout, {});
+  return build_message(schema, fields, layout, {schema.plans(), false, UINT64_MAX});
 }
 
-Result<std::string> build_request(const CompiledSchema* schema, capnp::StructSchema type,
-                                  const Element& fields, std::uint64_t bytes_max) {
-  return build_message(type, fields, RecordLayout::kCanonical, {true, schema, bytes_max});
+Result<std::string> build_request(const RecordPrinter& schema, const Element& fields,
+                                  std::uint64_t bytes_max) {
+  return build_message(schema, fields, RecordLayout::kCanonical, {schema.plans(), true, bytes_max});
 }
 
 }  // namespace varve

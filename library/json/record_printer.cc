@@ -210,8 +210,8 @@ void ValuePrinter::print_empty_elements(capnp::DynamicList::Reader list) {
 }
 
 void ValuePrinter::print_enum(capnp::DynamicEnum value) {
-  KJ_IF_MAYBE (known, value.getEnumerant()) {
-    json_.text(view(known->getProto().getName()));
+  if (const auto& names = plans_.names_of(value.getSchema()); value.getRaw() < names.size()) {
+    json_.text(names[value.getRaw()]);
   } else {
     json_.unsigned_integer(value.getRaw());
   }

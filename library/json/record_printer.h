@@ -42,6 +42,7 @@ class RecordPrinter {
   capnp::StructSchema type() const { return type_; }
   // The plan lives as long as the printer. Throws kj::Exception.
   const StructPlan& plan_of(capnp::StructSchema type) const { return plans_.of(type); }
+  StructPlans& plans() const { return plans_; }
   bool hides(capnp::StructSchema::Field field) const {
     return secrets_ == Secrets::kHide && schema_ != nullptr && schema_->is_secret(field);
   }

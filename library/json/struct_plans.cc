@@ -11,31 +11,6 @@ namespace {
 
 using Type = capnp::schema::Type;
 
-// The size of a field in a struct's data. 0: the type takes no room there.
-unsigned bits_of(Type::Which type) {
-  switch (type) {
-    case Type::BOOL:
-      return 1;
-    case Type::INT8:
-    case Type::UINT8:
-      return 8;
-    case Type::INT16:
-    case Type::UINT16:
-    case Type::ENUM:
-      return 16;
-    case Type::INT32:
-    case Type::UINT32:
-    case Type::FLOAT32:
-      return 32;
-    case Type::INT64:
-    case Type::UINT64:
-    case Type::FLOAT64:
-      return 64;
-    default:
-      return 0;
-  }
-}
-
 // The number in the bytes from the bit `offset` on. A field behind the end of the data is 0.
 template <typename Number>
 Number number_in(kj::ArrayPtr<const kj::byte> data, std::uint64_t offset) {
@@ -59,6 +34,30 @@ std::uint64_t default_bits_of(capnp::schema::Value::Reader preset, unsigned bits
 }
 
 }  // namespace
+
+unsigned bits_of(Type::Which type) {
+  switch (type) {
+    case Type::BOOL:
+      return 1;
+    case Type::INT8:
+    case Type::UINT8:
+      return 8;
+    case Type::INT16:
+    case Type::UINT16:
+    case Type::ENUM:
+      return 16;
+    case Type::INT32:
+    case Type::UINT32:
+    case Type::FLOAT32:
+      return 32;
+    case Type::INT64:
+    case Type::UINT64:
+    case Type::FLOAT64:
+      return 64;
+    default:
+      return 0;
+  }
+}
 
 capnp::DynamicValue::Reader PlanReader::get(const FieldPlan& field) const {
   switch (is_chosen(field) ? field.read_as : Type::ANY_POINTER) {
@@ -114,8 +113,14 @@ std::uint16_t PlanReader::discriminant_beside(const FieldPlan& member) const {
 
 const StructPlan& StructPlans::of(capnp::StructSchema type) {
   if (const auto known = plans_.find(type); known != plans_.end()) return known->second;
+  const auto sizes = type.getProto().getStruct();
   StructPlan plan;
-  for (auto field : type.getNonUnionFields()) plan.fields.push_back(plan_field(field));
+  plan.data_words = sizes.getDataWordCount();
+  plan.pointers = sizes.getPointerCount();
+  for (auto field : type.getNonUnionFields()) {
+    plan.fields.push_back(plan_field(field));
+    plan.has_groups = plan.has_groups || field.getProto().isGroup();
+  }
   for (auto field : type.getUnionFields()) {
     FieldPlan& member = plan.members.emplace_back(plan_field(field));
     member.discriminant = field.getProto().getDiscriminantValue();
@@ -123,6 +128,13 @@ const StructPlan& StructPlans::of(capnp::StructSchema type) {
         std::uint64_t{16} * type.getProto().getStruct().getDiscriminantOffset();
   }
   return plans_.emplace(type, std::move(plan)).first->second;
+}
+
+const std::vector<std::string_view>& StructPlans::names_of(capnp::EnumSchema type) {
+  if (const auto known = names_.find(type); known != names_.end()) return known->second;
+  std::vector<std::string_view> names;
+  for (const auto one : type.getEnumerants()) names.push_back(view(one.getProto().getName()));
+  return names_.emplace(type, std::move(names)).first->second;
 }
 
 FieldPlan StructPlans::plan_field(capnp::StructSchema::Field field) const {

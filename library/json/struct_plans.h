@@ -40,7 +40,13 @@ struct FieldPlan {
 struct StructPlan {
   std::vector<FieldPlan> fields;   // outside of the union
   std::vector<FieldPlan> members;  // of the union, by discriminant
+  std::uint16_t data_words = 0;
+  std::uint16_t pointers = 0;
+  bool has_groups = false;  // outside of the union
 };
+
+// The size of a field in a struct's data. 0: the type takes no room there.
+unsigned bits_of(capnp::schema::Type::Which type);
 
 // Reads the fields of one struct by their plans. It gives the same values and errors as
 // capnp::DynamicStruct::Reader.
@@ -84,16 +90,19 @@ class StructPlans {
 
   // The plan lives as long as this object.
   const StructPlan& of(capnp::StructSchema type);
+  // By their numbers.
+  const std::vector<std::string_view>& names_of(capnp::EnumSchema type);
 
  private:
   struct Hash {
-    std::size_t operator()(capnp::StructSchema type) const { return type.hashCode(); }
+    std::size_t operator()(capnp::Schema type) const { return type.hashCode(); }
   };
   FieldPlan plan_field(capnp::StructSchema::Field field) const;
 
   const CompiledSchema* secrets_of_;
   bool of_answers_;
   std::unordered_map<capnp::StructSchema, StructPlan, Hash> plans_;
+  std::unordered_map<capnp::EnumSchema, std::vector<std::string_view>, Hash> names_;
 };
 
 }  // namespace varve

@@ -6,25 +6,10 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "library/records/pointer_words.h"
 
 namespace varve {
 namespace {
-
-// The lowest two bits of a pointer.
-enum PointerKind : std::uint8_t { kToStruct, kToList, kToOtherSegment, kToCapability };
-
-std::uint64_t data_words(std::uint64_t tag) {
-  return tag >> 32U & 0xffffU;
-}
-std::uint64_t pointer_count(std::uint64_t tag) {
-  return tag >> 48U;
-}
-
-// The count without the zeros at the end, but at least `kept`.
-std::uint64_t without_zeros(const std::uint64_t* words, std::uint64_t count, std::uint64_t kept) {
-  while (count > kept && words[count - 1] == 0) --count;
-  return count;
-}
 
 [[gnu::noinline]] void refuse_size(std::size_t words, std::size_t room) {
   CHECK(words <= room, words, room);
@@ -69,9 +54,6 @@ CanonicalCopy::Target CanonicalCopy::follow(const std::uint64_t* pointer) const 
 }
 
 void CanonicalCopy::copy(const std::uint64_t* pointer, std::size_t to) {
-  constexpr std::uint64_t kEmptyStruct = 0xfffffffc;  // it points at itself
-  constexpr std::uint64_t kOfPointers = 6;
-  constexpr std::uint64_t kOfStructs = 7;
   words_[to] = 0;
   if (*pointer == 0) return;
   const auto [first, tag] = follow(pointer);
@@ -81,7 +63,7 @@ void CanonicalCopy::copy(const std::uint64_t* pointer, std::size_t to) {
     words_[to] = sizes == 0 ? kEmptyStruct : sizes | offset;
     return;
   }
-  const std::uint64_t encoding = tag >> 32U & 7U;
+  const std::uint64_t encoding = list_encoding(tag);
   std::uint64_t count = tag >> 35U;
   if (encoding == kOfStructs) {
     const std::size_t head = take(1);
@@ -93,7 +75,7 @@ void CanonicalCopy::copy(const std::uint64_t* pointer, std::size_t to) {
     const std::size_t at = take(count);
     for (std::uint64_t i = 0; i < count; ++i) copy(first + i, at + i);
   } else if (encoding > 0) {
-    const std::uint64_t bits = encoding == 1 ? count : count << (encoding + 1);
+    const std::uint64_t bits = list_bits(tag);
     const std::size_t words = (bits + 63) / 64;
     std::copy_n(first, words, words_ + take(words));
     if (bits % 64 != 0) words_[count_ - 1] &= (std::uint64_t{1} << (bits % 64)) - 1;

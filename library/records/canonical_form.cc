@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <cstring>
 
+#include "library/records/pointer_words.h"
 #include "varve/capnp.h"
 
 namespace varve {
@@ -22,6 +23,19 @@ class CanonicalWalk {
   std::optional<CanonicalForm> run() {
     if (message_.size() % 8 != 0 || !take(1) || (word(0) & 3) != 0 || !follow(0, 0))
       return std::nullopt;
+    return follow_unread() && next_ == words_ ? std::optional(form_) : std::nullopt;
+  }
+
+  // The end of the objects of these pointers, if they are canonical and begin at `first`.
+  std::optional<std::uint64_t> run_part(std::uint64_t pointers, std::uint64_t count,
+                                        std::uint64_t first) {
+    if (!take(first)) return std::nullopt;
+    if (count > 0) unread_.push_back({pointers, pointers + count, 1});
+    return follow_unread() ? std::optional(next_) : std::nullopt;
+  }
+
+ private:
+  bool follow_unread() {
     while (!unread_.empty()) {
       Pointers& last = unread_.back();
       const std::uint64_t from = last.at++;
@@ -32,12 +46,11 @@ class CanonicalWalk {
         last.at += last.data_words;
         last.left_in_struct = last.per_struct;
       }
-      if (!follow(from, depth)) return std::nullopt;
+      if (!follow(from, depth)) return false;
     }
-    return next_ == words_ ? std::optional(form_) : std::nullopt;
+    return true;
   }
 
- private:
   // The pointers of a struct or a list that the walk has yet to follow.
   struct Pointers {
     std::uint64_t at;
@@ -64,7 +77,6 @@ class CanonicalWalk {
   }
 
   bool follow(std::uint64_t from, std::uint64_t depth) {
-    constexpr std::uint64_t kEmptyStruct = 0xfffffffc;  // it points at itself
     const std::uint64_t pointer = word(from);
     if (pointer == 0) return true;
     if ((pointer & 2) != 0) return false;
@@ -104,7 +116,7 @@ class CanonicalWalk {
       return take(count);
     }
     if (encoding < 6) {
-      const std::uint64_t bits = encoding == 1 ? count : count << (encoding + 1);
+      const std::uint64_t bits = list_bits(pointer);
       return take((bits + 63) / 64) && (bits % 64 == 0 || word(next_ - 1) >> (bits % 64) == 0);
     }
     if (!take(1)) return false;
@@ -151,6 +163,40 @@ std::string defect_of_message(Bytes message, bool must_be_canonical) {
 
 std::optional<CanonicalForm> canonical_form_of(Bytes message) {
   return CanonicalWalk(message).run();
+}
+
+bool copy_canonical_part(Bytes message, capnp::AnyStruct::Reader part, PartWords& copy) {
+  const std::span words(reinterpret_cast<const std::uint64_t*>(message.data()), message.size() / 8);
+  const auto bytes = part.getDataSection();
+  const std::uint64_t offset = reinterpret_cast<std::uintptr_t>(bytes.begin()) -
+                               reinterpret_cast<std::uintptr_t>(message.data());
+  // An element of a list of numbers can be read as a struct, and has no whole words then.
+  if (offset >= message.size() || offset % 8 != 0 || bytes.size() % 8 != 0) return false;
+  const std::uint64_t pointers_at = (offset + bytes.size()) / 8;
+  if (pointers_at + part.getPointerSection().size() > words.size()) return false;
+  const std::uint64_t data = without_zeros(&words[offset / 8], bytes.size() / 8, 0);
+  const auto pointers = words.subspan(
+      pointers_at, without_zeros(words.data() + pointers_at, part.getPointerSection().size(), 0));
+  const auto leading = std::ranges::find_if(pointers, takes_room);
+  const std::uint64_t first =
+      leading == pointers.end()
+          ? 0
+          : target_of(words, pointers_at + static_cast<std::uint64_t>(leading - pointers.begin()));
+  const auto end = CanonicalWalk(message).run_part(pointers_at, pointers.size(), first);
+  if (!end) return false;
+
+  const std::uint64_t sizes = data << 32U | pointers.size() << 48U;
+  copy.reserve(1 + data + pointers.size() + *end - first);
+  copy.push_back(sizes == 0 ? kEmptyStruct : sizes);
+  copy.insert(copy.end(), &words[offset / 8], &words[offset / 8] + data);
+  for (std::uint64_t i = 0; i < pointers.size(); ++i) {
+    const std::uint64_t distance =
+        pointers.size() - i - 1 + target_of(words, pointers_at + i) - first;
+    copy.push_back(takes_room(pointers[i]) ? (pointers[i] & ~kOffsetBits) | distance << 2U
+                                           : pointers[i]);
+  }
+  copy.insert(copy.end(), words.data() + first, words.data() + *end);
+  return true;
 }
 
 bool is_plainly_canonical(Bytes message) {

@@ -5,6 +5,9 @@
 // Errors:  the bytes are not trusted, and may have any alignment.
 #pragma once
 
+#include <capnp/any.h>
+#include <boost/container/small_vector.hpp>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -19,6 +22,11 @@ struct CanonicalForm {
 };
 // nullopt: the bytes are no canonical struct. The message's size alone bounds time and memory.
 std::optional<CanonicalForm> canonical_form_of(Bytes message);
+
+// Makes a canonical message of a struct that lies within the aligned `message`, in one walk. False:
+// the struct lies elsewhere, or its objects are not canonical there.
+using PartWords = boost::container::small_vector<std::uint64_t, 128>;
+bool copy_canonical_part(Bytes message, capnp::AnyStruct::Reader part, PartWords& copy);
 
 // A quick test of a request. It also says no to a canonical message that is near a limit.
 bool is_plainly_canonical(Bytes message);

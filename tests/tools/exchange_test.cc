@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cmath>
+#include <random>
 #include <sstream>
 #include <tuple>
 
@@ -259,10 +260,90 @@ TEST(Exchange, an_entry_of_another_shape_is_refused) {
 
 std::string outcome_of_building(capnp::StructSchema type, const std::string& fields,
                                 const CompiledSchema* request_of = nullptr) {
-  const Element object = element_from_json("{" + fields + "}").value();
-  const auto built = request_of == nullptr ? build_record(type, object, RecordLayout::kCanonical)
-                                           : build_request(request_of, type, object);
+  const Document object = parse_json("{" + fields + "}").value();
+  const RecordPrinter schema(request_of, type, Secrets::kHide);
+  const auto built = request_of == nullptr
+                         ? build_record(schema, object.root(), RecordLayout::kCanonical)
+                         : build_request(schema, object.root());
   return built ? "built" : built.error().text();
+}
+
+void expect_same_value(const Element& own, const nlohmann::json& other, const std::string& text) {
+  if (other.is_string()) {
+    EXPECT_EQ(own.text, other.get<std::string>()) << text;
+  }
+  if (other.is_number()) {
+    EXPECT_EQ(nlohmann::json::parse(own.text), other) << text;
+  }
+  EXPECT_EQ(own.is_null, other.is_null()) << text;
+  if (!other.is_array()) return;
+  ASSERT_EQ(own.child_count, other.size()) << text;
+  std::size_t index = 0;
+  for (const Element& item : own.children()) expect_same_value(item, other[index++], text);
+}
+
+TEST(JsonParser, takes_what_another_parser_takes) {
+  const std::vector<std::string> pieces{"[",
+                                        "]",
+                                        "{",
+                                        "}",
+                                        ",",
+                                        ":",
+                                        "\"",
+                                        "\"a\"",
+                                        " ",
+                                        "\n",
+                                        "\t",
+                                        "0",
+                                        "1",
+                                        "-",
+                                        ".",
+                                        "e",
+                                        "+",
+                                        "null",
+                                        "true",
+                                        "fals",
+                                        "\\",
+                                        "\\n",
+                                        "\\u0000",
+                                        "\\ud83d",
+                                        "\\ude00",
+                                        "\\u00e9",
+                                        "é",
+                                        "\xc3",
+                                        "\xed\xa0\x80",
+                                        "\x7f",
+                                        "\x1f",
+                                        "/",
+                                        "NaN",
+                                        "sixteen letters.",
+                                        "18446744073709551616"};
+  std::mt19937 random(1);
+  unsigned taken = 0;
+  for (int turn = 0; turn < 100'000; ++turn) {
+    std::string text;
+    for (auto left = 1 + (random() % 4); left > 0; --left) text += pieces[random() % pieces.size()];
+    if (turn % 3 == 0) text = "\"" + text + "\"";
+    if (turn % 2 == 0) text = "[[1]," + text + "]";
+    if (turn % 7 == 0) text = "\xef\xbb\xbf" + text;
+    const auto other = nlohmann::json::parse(text, nullptr, false);
+    const Result<Document> own = parse_json(text);
+    // The parsers differ in how large an exponent may be, but the builder refuses each such number.
+    if (text.find("e18446") != text.npos || text.find("e+18446") != text.npos) continue;
+    ASSERT_EQ(own.has_value(), !other.is_discarded()) << text;
+    if (own) expect_same_value(own->root(), other, text), ++taken;
+  }
+  EXPECT_GT(taken, 10'000U);
+}
+
+TEST(JsonParser, names_the_place_of_a_mistake) {
+  const auto mistake = [](std::string_view text) { return parse_json(text, 3).error().text(); };
+  EXPECT_EQ(mistake(R"({"a":x})"), "the JSON is malformed at character 6");
+  EXPECT_EQ(mistake("{\"a\\n\":1,\n }"),
+            "the JSON is malformed at character 2 of the entry's line 2");
+  EXPECT_EQ(mistake("[\"caf\xe9\"]"), "the JSON is malformed at character 6; it is not in UTF-8");
+  EXPECT_EQ(mistake(std::string_view("{}\0{}", 5)), "the JSON is malformed at character 3");
+  EXPECT_EQ(mistake("[[[[]]]]"), "the JSON is nested too deeply: more than 3 levels");
 }
 
 TEST(RecordBuilder, guesses_no_member_of_a_named_union_that_is_left_out) {
@@ -315,7 +396,7 @@ std::string entries_of(std::string text, EntryForm form, std::size_t piece_bytes
   std::string read;
   auto entry = reader.next();
   for (; entry && *entry; entry = reader.next())
-    read += std::to_string((*entry)->line) + (*entry)->element.text + "|";
+    read += std::to_string((*entry)->line) + std::string((*entry)->document.root().text) + "|";
   return entry ? read + "end" : read + entry.error().text();
 }
 

@@ -16,6 +16,7 @@
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/image/key_table.h"
+#include "tools/image/section_pairing.h"
 #include "tools/view/filter_check.h"
 
 namespace varve {
@@ -27,14 +28,16 @@ namespace {
 using BothValues = std::map<std::string, std::array<std::string, 2>>;
 
 void note_leaves(const Element& value, const std::string& path, std::size_t side, BothValues& all) {
-  if (value.children.empty()) {
+  if (value.child_count == 0) {
     const bool is_number = number_from_text<double>(value.text).has_value();
-    all[path][side] = is_number ? value.text : fmt::format("{:?}", value.text);
+    all[path][side] = is_number ? std::string(value.text) : fmt::format("{:?}", value.text);
   }
-  for (std::size_t i = 0; i < value.children.size(); ++i) {
-    const Element& child = value.children[i];
-    const std::string step =
-        child.name == kItemName ? fmt::format("[{}]", i) : (path.empty() ? "" : ".") + child.name;
+  std::size_t index = 0;
+  for (const Element& child : value.children()) {
+    const std::string step = child.name == kItemName
+                                 ? fmt::format("[{}]", index)
+                                 : fmt::format("{}{}", path.empty() ? "" : ".", child.name);
+    ++index;
     note_leaves(child, path + step, side, all);
   }
 }
@@ -42,8 +45,8 @@ void note_leaves(const Element& value, const std::string& path, std::size_t side
 bool note_record(const RecordPrinter& schema, Bytes record, std::size_t side, BothValues& all) {
   JsonWriter json;
   if (!schema.print(record, json)) return false;
-  const Result<Element> fields = element_from_json(json.whole());
-  if (fields) note_leaves(*fields, "", side, all);
+  const Result<Document> fields = parse_json(json.whole());
+  if (fields) note_leaves(fields->root(), "", side, all);
   return fields.has_value();
 }
 
@@ -81,22 +84,16 @@ class SectionComparison {
         b_(b),
         found_(found),
         by_key_(a.rules().has_key && b.rules().has_key &&
-                a.rules().key.names() == b.rules().key.names()),
-        in_a_(a.entry().records, viewer.options().key_bytes_max) {}
+                a.rules().key.names() == b.rules().key.names()) {}
 
   Task<Result<void>> run() {
-    while (in_a_.next_share() && !viewer_.done()) {
-      CO_TRY(co_await in_a_.fill(a_, key_of(a_)));
-      for (std::uint32_t i = 0; i < b_.entry().chunks && !viewer_.done(); ++i)
-        CO_TRY(co_await compare_chunk(b_.entry().first_chunk + i));
-      for (const KeyTable::Entry& gone : in_a_.rest()) {
-        CO_TRY(co_await a_.reader().load(gone.place.chunk));
-        const Bytes record = a_.reader().records().record(gone.place.index);
-        if (!a_.printer().fits(record)) continue;
-        ++found_.removed;
-        print(a_, record, "- ", "removed");
-      }
-    }
+    PairingOptions options{key_of(a_), key_of(b_), viewer_.options().key_bytes_max, {}};
+    options.on_change = [this](Bytes before, Bytes after) {
+      print_change(before, after);
+      return !viewer_.done();
+    };
+    CO_ASSIGN_OR_RETURN(const UnpairedRecords left, co_await pair_records(a_, b_, options));
+    CO_TRY(co_await compare(left));
     a_.printer().finish();
     b_.printer().finish();
     co_return ok();
@@ -107,17 +104,44 @@ class SectionComparison {
     return by_key_ ? &side.rules().key : nullptr;
   }
 
-  Task<Result<void>> compare_chunk(std::uint32_t chunk) {
+  // A record that has moved is left on both sides, so a table of the keys has the last word.
+  Task<Result<void>> compare(const UnpairedRecords& left) {
+    const auto added = [this](Bytes record, RecordPlace) {
+      print_only_in(b_, record);
+      return ok();
+    };
+    const auto removed = [this](Bytes record, RecordPlace) {
+      print_only_in(a_, record);
+      return ok();
+    };
+    if (left.in_a.size() == 0) co_return co_await b_.each(added, &left.in_b);
+    if (left.in_b.size() == 0) co_return co_await a_.each(removed, &left.in_a);
+    KeyTable in_a(left.in_a.size(), viewer_.options().key_bytes_max);
+    while (in_a.next_share() && !viewer_.done()) {
+      CO_TRY(co_await in_a.fill(a_, key_of(a_), &left.in_a));
+      for (std::uint32_t i = 0; i < b_.entry().chunks && !viewer_.done(); ++i)
+        CO_TRY(co_await compare_chunk(in_a, b_.entry().first_chunk + i, left.in_b));
+      for (const KeyTable::Entry& gone : in_a.rest()) {
+        CO_TRY(co_await a_.reader().load(gone.place.chunk));
+        print_only_in(a_, a_.reader().records().record(gone.place.index));
+      }
+    }
+    co_return ok();
+  }
+
+  Task<Result<void>> compare_chunk(KeyTable& in_a, std::uint32_t chunk, const RecordSet& only) {
+    const std::vector<bool>* const wanted = only.in_chunk(chunk);
+    if (wanted == nullptr) co_return ok();
     CO_TRY(co_await b_.reader().load(chunk));
-    for (std::size_t i = 0; i < b_.reader().records().count(); ++i) {
+    for (std::size_t i = 0; i < wanted->size(); ++i) {
+      if (!(*wanted)[i]) continue;
       const Bytes record = b_.reader().records().record(i);
       const Digest key = KeyTable::digest_of_key(key_of(b_), record);
-      if (!in_a_.is_in_share(key)) continue;
-      const KeyTable::Entry* const old = in_a_.take(key);
-      if (old == nullptr && b_.printer().fits(record)) {
-        ++found_.added;
-        print(b_, record, "+ ", "added");
-      } else if (old != nullptr && old->record != digest_of(record)) {
+      if (!in_a.is_in_share(key)) continue;
+      const KeyTable::Entry* const old = in_a.take(key);
+      if (old == nullptr) {
+        print_only_in(b_, record);
+      } else if (old->record != digest_of(record)) {
         CO_TRY(co_await a_.reader().load(old->place.chunk));
         print_change(a_.reader().records().record(old->place.index), record);
       }
@@ -125,6 +149,12 @@ class SectionComparison {
     co_return ok();
   }
 
+  void print_only_in(ImageSection& side, Bytes record) {
+    if (!side.printer().fits(record)) return;
+    const bool is_added = &side == &b_;
+    ++(is_added ? found_.added : found_.removed);
+    print(side, record, is_added ? "+ " : "- ", is_added ? "added" : "removed");
+  }
   void print_change(Bytes before, Bytes after) {
     if (!a_.printer().fits(before) && !b_.printer().fits(after)) return;
     ++found_.changed;
@@ -154,7 +184,6 @@ class SectionComparison {
   ImageSection& b_;
   Differences& found_;
   const bool by_key_;
-  KeyTable in_a_;
   bool titled_ = false;
 };
 

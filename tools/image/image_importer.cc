@@ -72,7 +72,7 @@ class ImageImporter final : public Importer {
     fields.expect(fields.has("sections") && head.find("sections")->may_be(Shape::kList), "sections",
                   "a list");
     TRY(fields.result());
-    for (const Element& section : head.find("sections")->children) TRY(declare(section));
+    for (const Element& section : head.find("sections")->children()) TRY(declare(section));
     schema_.load(point_.schema.compiled);
     return ok();
   }

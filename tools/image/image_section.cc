@@ -66,11 +66,16 @@ std::string ImageSection::name_of(Bytes record) const {
   return rules_.key.fields.empty() ? name() : name() + "/" + rules_.key.for_people(*key);
 }
 
-Task<Result<void>> ImageSection::each(std::function<Result<void>(Bytes, RecordPlace)> use) {
+Task<Result<void>> ImageSection::each(std::function<Result<void>(Bytes, RecordPlace)> use,
+                                      const RecordSet* only) {
   for (std::uint32_t i = 0; i < entry_.chunks && !viewer_.done(); ++i) {
     RecordPlace at{.chunk = entry_.first_chunk + i};
+    const std::vector<bool>* const wanted = only == nullptr ? nullptr : only->in_chunk(at.chunk);
+    if (only != nullptr && wanted == nullptr) continue;
     CO_TRY(co_await reader_.load(at.chunk));
-    for (; at.index < reader_.records().count(); ++at.index) {
+    const std::size_t end = wanted == nullptr ? reader_.records().count() : wanted->size();
+    for (; at.index < end; ++at.index) {
+      if (wanted != nullptr && !(*wanted)[at.index]) continue;
       const Result<void> used = use(reader_.records().record(at.index), at);
       if (!used)
         co_return fail(used.error().within(

@@ -4,8 +4,10 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "tools/image/section_printer.h"
 #include "tools/image/section_rules.h"
@@ -17,6 +19,27 @@ struct RecordPlace {
   std::uint32_t chunk = 0;  // in the image's table of contents
   std::uint32_t index = 0;  // in that chunk
   auto operator<=>(const RecordPlace&) const = default;
+};
+
+// Some records of an image.
+class RecordSet {
+ public:
+  void add(RecordPlace place) {
+    std::vector<bool>& records = chunks_[place.chunk];
+    if (records.size() <= place.index) records.resize(std::size_t{place.index} + 1);
+    records[place.index] = true;
+    ++size_;
+  }
+  std::uint64_t size() const { return size_; }
+  // nullptr: the set has no record of the chunk. The result ends with the last record of the set.
+  const std::vector<bool>* in_chunk(std::uint32_t chunk) const {
+    const auto found = chunks_.find(chunk);
+    return found == chunks_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  std::map<std::uint32_t, std::vector<bool>> chunks_;
+  std::uint64_t size_ = 0;
 };
 
 class ImageSection {
@@ -44,8 +67,10 @@ class ImageSection {
   // "applications/1700000000000/7", as `varve image get` takes it. Empty without a key.
   std::string name_of(Bytes record) const;
 
-  // Calls `use` with each record, in order. Ends at its first error.
-  Task<Result<void>> each(std::function<Result<void>(Bytes, RecordPlace)> use);
+  // Calls `use` with each record, in order. Ends at its first error. With `only`, it reads no other
+  // chunks than those of that set.
+  Task<Result<void>> each(std::function<Result<void>(Bytes, RecordPlace)> use,
+                          const RecordSet* only = nullptr);
 
  private:
   Viewer& viewer_;

@@ -33,13 +33,14 @@ bool KeyTable::next_share() {
   return ++share_ <= shares_;
 }
 
-Task<Result<void>> KeyTable::fill(ImageSection& section, const KeyFields* key) {
+Task<Result<void>> KeyTable::fill(ImageSection& section, const KeyFields* key,
+                                  const RecordSet* only) {
   const auto add = [&](Bytes record, RecordPlace place) {
     const Digest digest = digest_of_key(key, record);
     if (is_in_share(digest)) entries_.push_back({digest, digest_of(record), place});
     return ok();
   };
-  CO_TRY(co_await section.each(add));
+  CO_TRY(co_await section.each(add, only));
   std::ranges::sort(entries_, [](const Entry& a, const Entry& b) {
     return a.key == b.key ? a.place < b.place : is_lower(a.key, b.key);
   });

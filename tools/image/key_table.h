@@ -26,8 +26,9 @@ class KeyTable {
   // Empties the table for the first share, or for the next one. False: there is no more.
   bool next_share();
   bool is_in_share(Digest key) const { return key.low % shares_ + 1 == share_; }
-  // Takes the records whose keys are in the share.
-  Task<Result<void>> fill(ImageSection& section, const KeyFields* key);
+  // Takes the records whose keys are in the share. `only`: as for ImageSection::each().
+  Task<Result<void>> fill(ImageSection& section, const KeyFields* key,
+                          const RecordSet* only = nullptr);
 
   bool contains(Digest key) const;
   // The first record with this key that was not taken before; nullptr: there is none.

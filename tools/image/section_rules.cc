@@ -10,6 +10,7 @@
 #include <span>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/kj_error.h"
@@ -121,10 +122,15 @@ bool FieldPath::is_number() const {
 
 Result<std::vector<std::string>> FieldPath::values(Bytes record) const {
   std::vector<std::string> values;
-  TRY(records_->read(record, [&](capnp::DynamicStruct::Reader root) {
-    each_value(record, PlanReader(root), [&](std::string_view one) { values.emplace_back(one); });
-  }));
+  TRY(each_value(record, [&](std::string_view one) { values.emplace_back(one); }));
   return values;
+}
+
+Result<void> FieldPath::each_value(Bytes record, const ValueUse& use) const {
+  const auto visit = [&](capnp::DynamicStruct::Reader root) {
+    each_value(record, PlanReader(root), use);
+  };
+  return records_->read(record, std::cref(visit));
 }
 
 void FieldPath::each_value(Bytes record, const PlanReader& root, const ValueUse& use) const {
@@ -201,6 +207,7 @@ Result<void> add_rule(const RecordPrinter& records, const std::string& text, boo
   } else if (!words.empty() && words.front() == "key") {
     ASSIGN_OR_RETURN(rules.key, fields_named(records, std::span(words).subspan(1)));
     rules.has_key = true;
+    rules.is_key_typed = is_typed;
   } else if (words.size() >= 2 && words.front() == "never") {
     const std::string expression = text.substr(text.find("never") + words.front().size() + 1);
     ASSIGN_OR_RETURN(Filter filter, Filter::parse(expression));
@@ -233,8 +240,32 @@ Result<std::vector<std::string>> KeyFields::keys_in(Bytes record) const {
 }
 
 Result<std::string> KeyFields::key_of(Bytes record) const {
-  ASSIGN_OR_RETURN(auto keys, keys_in(record));
-  return keys.empty() ? std::string() : std::move(keys.front());
+  std::string key;
+  bool is_set = false;
+  for (const FieldPath& field : fields) {
+    if (&field != fields.data()) key += '\0';
+    bool is_first = true;
+    TRY(field.each_value(record, [&](std::string_view value) {
+      if (std::exchange(is_first, false)) append_key_part(value, key);
+    }));
+    is_set = is_set || !is_first;
+  }
+  return is_set ? key : std::string();
+}
+
+bool KeyFields::is_below(std::string_view one, std::string_view other) const {
+  const auto take_part = [](std::string_view& key) {
+    const std::string_view part = key.substr(0, key.find('\0'));
+    key.remove_prefix(std::min(key.size(), part.size() + 1));
+    return part;
+  };
+  for (const FieldPath& field : fields) {
+    const std::string_view first = take_part(one);
+    const std::string_view second = take_part(other);
+    if (field.is_number() && first.size() != second.size()) return first.size() < second.size();
+    if (first != second) return first < second;
+  }
+  return one < other;
 }
 
 std::string KeyFields::names() const {

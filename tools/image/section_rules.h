@@ -29,8 +29,10 @@ class FieldPath {
   // No value when the field is not set, and several when the path leads through a list. Texts come
   // as they are, and all else as in JSON. Errors: kDamaged.
   Result<std::vector<std::string>> values(Bytes record) const;
-  // Calls `use` with the same values, within RecordPrinter::read(). Throws kj::Exception.
+  // Calls `use` with the same values.
   using ValueUse = std::function<void(std::string_view)>;
+  Result<void> each_value(Bytes record, const ValueUse& use) const;
+  // The same within RecordPrinter::read(). Throws kj::Exception.
   void each_value(Bytes record, const PlanReader& root, const ValueUse& use) const;
 
  private:
@@ -55,6 +57,9 @@ struct KeyFields {
   Result<std::vector<std::string>> keys_in(Bytes record) const;
   // The first of them, or an empty text.
   Result<std::string> key_of(Bytes record) const;
+  // Two results of key_of(), as a map with the same key orders them unless a number is negative or
+  // has a fraction. It is a strict order in each case.
+  bool is_below(std::string_view one, std::string_view other) const;
   std::string names() const;
   bool is_hidden() const;
   // A key of these fields as people write it, with "/" between its parts; or "<hidden>".
@@ -78,6 +83,7 @@ struct SectionRules {
                                  const std::vector<std::string>& typed);
 
   bool has_key = false;  // a key of no fields says that the section has one record
+  bool is_key_typed = false;
   KeyFields key;
   std::vector<Reference> references;
   std::vector<Never> nevers;

@@ -20,7 +20,8 @@ Result<void> RequestReader::use_schema(const std::string& compiled, std::uint64_
         ErrorCode::kInvalidArgument,
         fmt::format("the program has none; give the bytes of {}s with --text or --hex", noun_));
   ASSIGN_OR_RETURN(schema_, CompiledSchema::load(as_bytes(compiled)));
-  ASSIGN_OR_RETURN(type_, schema_->struct_type(type_id));
+  ASSIGN_OR_RETURN(const capnp::StructSchema type, schema_->struct_type(type_id));
+  type_.emplace(schema_.get(), type, Secrets::kHide);
   return ok();
 }
 
@@ -46,7 +47,7 @@ Result<void> RequestReader::read_input(TextSource source,
     ASSIGN_OR_RETURN(std::optional<NumberedEntry> entry, entries.next());
     if (!entry) return ok();
     std::string place = fmt::format("line {}", entry->line);
-    Result<std::string> bytes = bytes_of_entry(std::move(entry->element));
+    Result<std::string> bytes = bytes_of_entry(entry->document.root());
     if (!bytes) return fail(bytes.error().within(place));
     if (!bytes->empty()) {
       if (!use({std::move(place), std::move(*bytes)})) return ok();
@@ -59,28 +60,28 @@ Result<void> RequestReader::read_input(TextSource source,
 Result<std::string> RequestReader::bytes_of_word(const std::string& word) const {
   TRY(limit_.check(word.size(), 0));
   if (!needs_schema()) return bytes_of_entry({.text = word});
-  ASSIGN_OR_RETURN(const Element fields, element_from_json(word));
-  return bytes_of_fields(fields);
+  ASSIGN_OR_RETURN(const Document fields, parse_json(word));
+  return bytes_of_fields(fields.root());
 }
 
-Result<std::string> RequestReader::bytes_of_entry(Element entry) const {
+Result<std::string> RequestReader::bytes_of_entry(const Element& entry) const {
   if (needs_schema()) return bytes_of_fields(entry);
-  std::string& text = entry.text;
-  if (form_ == RequestForm::kText) return std::move(text);
-  if (auto bytes = bytes_from_hex(trimmed(text))) return *std::move(bytes);
+  if (form_ == RequestForm::kText) return std::string(entry.text);
+  if (auto bytes = bytes_from_hex(trimmed(entry.text))) return *std::move(bytes);
   return fail(ErrorCode::kInvalidArgument, "expected pairs of hexadecimal digits");
 }
 
 Result<std::string> RequestReader::bytes_of_fields(const Element& fields) const {
-  CHECK(schema_ != nullptr);
+  CHECK(type_.has_value());
   // In a script that is a slip, such as a key that jq has not found.
-  for (const auto field : type_.getFields()) {
-    const Element* const given = fields.find(field.getProto().getName().cStr());
-    if (given != nullptr && given->is_null && fields.children.size() == 1 &&
-        !field.getType().isVoid())
-      return fail(ErrorCode::kInvalidArgument, given->name + ": expected a value, found null");
+  if (fields.child_count == 1 && (*fields.children().begin()).is_null) {
+    const std::string name((*fields.children().begin()).name);
+    KJ_IF_MAYBE (field, type_->type().findFieldByName(name)) {
+      if (!field->getType().isVoid())
+        return fail(ErrorCode::kInvalidArgument, name + ": expected a value, found null");
+    }
   }
-  Result<std::string> bytes = build_request(&*schema_, type_, fields);
+  Result<std::string> bytes = build_request(*type_, fields);
   if (bytes) return bytes;
 
   const bool is_printed_line = fields.find("txid") != nullptr && fields.find(noun_) != nullptr;

@@ -3,16 +3,16 @@
 // Errors: kInvalidArgument and kTooLarge, and those of the input.
 #pragma once
 
-#include <capnp/schema.h>
-
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "library/json/compiled_schema.h"
+#include "library/json/record_printer.h"
 #include "tools/view/entry_reader.h"
 #include "varve/error.h"
 
@@ -44,14 +44,14 @@ class RequestReader {
 
  private:
   Result<std::string> bytes_of_word(const std::string& word) const;
-  Result<std::string> bytes_of_entry(Element entry) const;
+  Result<std::string> bytes_of_entry(const Element& entry) const;
   Result<std::string> bytes_of_fields(const Element& fields) const;
 
   const std::string noun_;
   const RequestForm form_;
   const EntryLimit limit_;
   std::unique_ptr<CompiledSchema> schema_;
-  capnp::StructSchema type_;
+  std::optional<RecordPrinter> type_;
 };
 
 }  // namespace varve

@@ -16,7 +16,7 @@ void EntryFields::expect(bool condition, std::string_view name, std::string_view
 
 void EntryFields::expect_only(std::initializer_list<std::string_view> names) {
   expect(entry_.may_be(Shape::kObject), entry_.name, "an object");
-  for (const Element& field : entry_.children) {
+  for (const Element& field : entry_.children()) {
     if (!result_) return;
     if (std::ranges::count(names, field.name) == 0)
       expect(false, field.name.substr(0, 40), fmt::format("only {}", fmt::join(names, ", ")));
@@ -25,7 +25,7 @@ void EntryFields::expect_only(std::initializer_list<std::string_view> names) {
 }
 
 // An export has a large number in quotes.
-std::string EntryFields::text_of(std::string_view name, bool is_number) {
+std::string_view EntryFields::text_of(std::string_view name, bool is_number) {
   const Element* const value = entry_.find(name);
   expect(value != nullptr, name, "this field in the entry");
   if (value == nullptr) return "";
@@ -36,7 +36,7 @@ std::string EntryFields::text_of(std::string_view name, bool is_number) {
 }
 
 std::string EntryFields::text(std::string_view name) {
-  return text_of(name, false);
+  return std::string(text_of(name, false));
 }
 
 std::uint64_t EntryFields::number(std::string_view name, std::uint64_t max) {
@@ -47,13 +47,13 @@ std::uint64_t EntryFields::number(std::string_view name, std::uint64_t max) {
 }
 
 std::string EntryFields::bytes(std::string_view name) {
-  auto value = bytes_from_hex(text(name));
+  auto value = bytes_from_hex(text_of(name, false));
   expect(value.has_value(), name, "pairs of hexadecimal digits");
   return std::move(value).value_or("");
 }
 
 Uuid EntryFields::uuid(std::string_view name) {
-  const auto value = uuid_from_hex(text(name));
+  const auto value = uuid_from_hex(text_of(name, false));
   expect(value.has_value(), name, "32 hexadecimal digits");
   return value.value_or(Uuid{});
 }

@@ -34,7 +34,7 @@ class EntryFields {
   const Result<void>& result() const { return result_; }
 
  private:
-  std::string text_of(std::string_view name, bool is_number);
+  std::string_view text_of(std::string_view name, bool is_number);
 
   const Element& entry_;
   Result<void> result_;

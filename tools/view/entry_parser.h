@@ -11,7 +11,7 @@
 namespace varve {
 
 struct NumberedEntry {
-  Element element;
+  Document document;
   std::uint64_t line = 0;  // where it begins
 };
 

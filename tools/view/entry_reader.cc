@@ -70,7 +70,11 @@ Result<void> LineEntries::finish_line() {
   if (text_.find('\r') != std::string::npos)
     return fail(ErrorCode::kInvalidArgument,
                 "there is a CR inside the line; end each line with LF or CR LF");
-  ready_.push_back({{.text = std::exchange(text_, {}), .shape = Shape::kText}, line_++});
+  Document document;
+  Element& whole = document.add({});
+  whole.text = document.keep(std::exchange(text_, {}));
+  whole.shape = Shape::kText;
+  ready_.push_back({std::move(document), line_++});
   return ok();
 }
 
@@ -87,7 +91,8 @@ class XmlEntries final : public EntryParser {
   Result<void> take(std::string_view piece) override;
 
  private:
-  struct Open : NumberedEntry {
+  struct Open {
+    std::string text;
     bool is_hex = false;
   };
 
@@ -103,6 +108,7 @@ class XmlEntries final : public EntryParser {
   std::uint64_t entry_values_ = 0;
   std::uint64_t silent_bytes_ = 0;  // since Expat has last reported something
   std::vector<Open> open_;          // from the root on
+  NumberedEntry entry_;
   std::string mistake_;
 };
 
@@ -158,12 +164,14 @@ void XmlEntries::open(const char* name, const char** attributes) {
   silent_bytes_ = 0;
   ++entry_values_;
   Open& opened = open_.emplace_back();
-  opened.element.name = name;
-  opened.line = line_of(parser_);
+  if (open_.size() == 1) return;  // the root is no part of an entry
+  if (open_.size() == 2) entry_.line = line_of(parser_);
+  Element& element = entry_.document.add(entry_.document.keep(name));
+  entry_.document.open();
   for (; *attributes != nullptr; attributes += 2) {
     const std::string_view attribute = attributes[0];
     const bool is_true = std::string_view(attributes[1]) == "true";
-    if (attribute == "null") opened.element.is_null = is_true;
+    if (attribute == "null") element.is_null = is_true;
     if (attribute == "hex") opened.is_hex = is_true;
   }
   if (open_.size() > kElementDepthMax) refuse("elements are nested too deeply");
@@ -172,7 +180,7 @@ void XmlEntries::open(const char* name, const char** attributes) {
 void XmlEntries::add_text(std::string_view text) {
   silent_bytes_ = 0;
   if (open_.size() > 1)
-    open_.back().element.text += text;
+    open_.back().text += text;
   else if (!is_blank(text))
     refuse("there is text between elements");
 }
@@ -180,23 +188,22 @@ void XmlEntries::add_text(std::string_view text) {
 void XmlEntries::close() {
   Open closed = std::move(open_.back());
   open_.pop_back();
-  Element& element = closed.element;
-  if (element.is_null && !(element.children.empty() && is_blank(element.text)))
+  if (open_.empty()) return;
+  Element& element = entry_.document.close();
+  if (element.is_null && !(element.child_count == 0 && is_blank(closed.text)))
     return refuse("an element is null, and has a value");
-  if (!element.children.empty()) {
-    if (!is_blank(element.text)) return refuse("there is text between elements");
-    element.text.clear();
+  if (element.child_count > 0) {
+    if (!is_blank(closed.text)) return refuse("there is text between elements");
   } else if (closed.is_hex) {
-    auto bytes = bytes_from_hex(element.text);
+    auto bytes = bytes_from_hex(closed.text);
     if (!bytes) return refuse("expected hexadecimal digits");
-    element.text = std::move(*bytes);
+    element.text = entry_.document.keep(std::move(*bytes));
+  } else {
+    element.text = entry_.document.keep(std::move(closed.text));
   }
-  if (open_.size() == 1) {
-    entry_bytes_ = entry_values_ = 0;
-    ready_.push_back({std::move(element), closed.line});
-  } else if (!open_.empty()) {
-    open_.back().element.children.push_back(std::move(element));
-  }
+  if (open_.size() > 1) return;
+  entry_bytes_ = entry_values_ = 0;
+  ready_.push_back(std::exchange(entry_, {}));
 }
 
 void XmlEntries::refuse(std::string mistake) {

@@ -31,7 +31,7 @@ Result<void> at_line(const NumberedEntry& entry, const Result<void>& result) {
 }
 
 Result<void> check_export_head(const NumberedEntry& head, const std::string& kind) {
-  EntryFields fields(head.element);
+  EntryFields fields(head.document.root());
   fields.expect(fields.has("export") && fields.text("export") == kind, "export",
                 fmt::format("the output of `varve {} export`", kind));
   fields.expect(fields.number("version") == kExportVersion, "version",
@@ -40,7 +40,7 @@ Result<void> check_export_head(const NumberedEntry& head, const std::string& kin
 }
 
 Result<Digest> exported_digest(const NumberedEntry& end, EntryReader& entries) {
-  EntryFields fields(end.element);
+  EntryFields fields(end.document.root());
   fields.expect_only({"end"});
   const Digest digest = fields.digest("end");
   ASSIGN_OR_RETURN(const auto more, entries.next());
@@ -55,11 +55,11 @@ Task<Result<bool>> write_entries(Workers& workers, EntryReader& entries, NewFile
   auto importer = make_importer(files, options);
   CO_ASSIGN_OR_RETURN(NumberedEntry entry, next_entry(entries));
   CO_TRY(check_export_head(entry, options.kind));
-  Result<void> taken = co_await importer->begin(entry.element);
+  Result<void> taken = co_await importer->begin(entry.document.root());
   while (taken) {
     CO_ASSIGN_OR_RETURN(entry, next_entry(entries));
-    if (entry.element.find("end") != nullptr) break;
-    taken = co_await importer->take(entry.element);
+    if (entry.document.root().find("end") != nullptr) break;
+    taken = co_await importer->take(entry.document.root());
   }
   CO_TRY(at_line(entry, taken));
   CO_ASSIGN_OR_RETURN(const Digest exported, exported_digest(entry, entries));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "base/text/plain_text.h"
 #include "library/json/json_element.h"
 
 namespace varve {
@@ -14,14 +15,18 @@ Result<void> JsonEntries::take(std::string_view piece) {
 }
 
 Result<void> JsonEntries::take_all(std::string_view piece) {
-  for (const char c : piece) {
+  while (!piece.empty()) {
+    std::size_t length = 1;
     if (text_.empty()) {
-      TRY(take_between_entries(c));
+      TRY(take_between_entries(piece.front()));
+      if (piece.front() == '\n') ++line_;
     } else {
-      text_ += c;
-      if (ends_entry(c)) TRY(finish_entry());
+      const std::optional<std::size_t> end = end_of_entry(piece);
+      length = end.value_or(piece.size());
+      text_ += piece.substr(0, length);
+      if (end) TRY(finish_entry());
     }
-    if (c == '\n') ++line_;
+    piece.remove_prefix(length);
   }
   return limit_.check(text_.size(), values_);
 }
@@ -45,7 +50,16 @@ Result<void> JsonEntries::take_between_entries(char c) {
   return ok();
 }
 
+std::optional<std::size_t> JsonEntries::end_of_entry(std::string_view piece) {
+  for (std::size_t at = 0; at < piece.size();) {
+    if (in_string_ && !is_escaped_) at += plain_length(piece.substr(at));
+    if (at < piece.size() && ends_entry(piece[at++])) return at;
+  }
+  return std::nullopt;
+}
+
 bool JsonEntries::ends_entry(char c) {
+  if (c == '\n') ++line_;
   if (in_string_) {
     if (!std::exchange(is_escaped_, false)) {
       is_escaped_ = c == '\\';
@@ -53,7 +67,7 @@ bool JsonEntries::ends_entry(char c) {
     }
     return c == '\n';
   }
-  if (is_blank({&c, 1})) return false;
+  if (c == ' ' || c == '\t' || c == '\r' || c == '\n') return false;
   const char before = std::exchange(last_, c);
   in_string_ = c == '"';
   if (c == ',' || c == '{' || c == '[') ++values_;
@@ -65,7 +79,7 @@ bool JsonEntries::ends_entry(char c) {
 
 Result<void> JsonEntries::finish_entry() {
   TRY(limit_.check(text_.size(), std::exchange(values_, 0)));
-  ASSIGN_OR_RETURN(Element entry, element_from_json(text_));
+  ASSIGN_OR_RETURN(Document entry, parse_json(text_));
   closed_ = {std::move(entry), first_line_};
   text_.clear();
   return ok();

@@ -25,6 +25,8 @@ class JsonEntries final : public EntryParser {
  private:
   Result<void> take_all(std::string_view piece);
   Result<void> take_between_entries(char c);
+  // How much of the piece belongs to the entry. nullopt: the entry goes on behind the piece.
+  std::optional<std::size_t> end_of_entry(std::string_view piece);
   // True when the entry ends with `c`, or when `c` shows that it is malformed.
   bool ends_entry(char c);
   Result<void> finish_entry();

@@ -18,9 +18,11 @@ namespace varve {
 namespace {
 
 // The items of a list have one name, so they keep their order.
-void sort_by_names(Element& element) {
-  std::ranges::stable_sort(element.children, {}, &Element::name);
-  for (Element& child : element.children) sort_by_names(child);
+std::vector<const Element*> children_by_names(const Element& element) {
+  std::vector<const Element*> children;
+  for (const Element& child : element.children()) children.push_back(&child);
+  std::ranges::stable_sort(children, {}, &Element::name);
+  return children;
 }
 
 // 0.6.0 has printed U+FFFD alone for a byte that is not UTF-8.
@@ -36,28 +38,30 @@ std::string as_printed_before(std::string_view printed) {
 }
 
 bool says_the_same(const Element& given, const Element& printed) {
-  return given.name == printed.name &&
-         (given.text == printed.text || given.text == as_printed_before(printed.text)) &&
+  const auto are_the_same = [](const Element* one, const Element* other) {
+    return one->name == other->name && says_the_same(*one, *other);
+  };
+  return (given.text == printed.text || given.text == as_printed_before(printed.text)) &&
          given.is_null == printed.is_null && (given.is_null || given.may_be(printed.shape)) &&
-         std::ranges::equal(given.children, printed.children, says_the_same);
+         std::ranges::equal(children_by_names(given), children_by_names(printed), are_the_same);
 }
 
-bool has_these_fields(const RecordPrinter& schema, const std::string& record, Element fields) {
+bool has_these_fields(const RecordPrinter& schema, const std::string& record,
+                      const Element& fields) {
   std::vector<std::byte> aligned(record.size());
   std::ranges::copy(as_bytes(record), aligned.begin());
   JsonWriter printed;
   if (!schema.print(aligned, printed)) return false;
-  Result<Element> own = element_from_json(printed.whole());
-  if (!own) return false;
-  sort_by_names(*own);
-  sort_by_names(fields);
-  own->name = fields.name;
-  return says_the_same(fields, *own);
+  const Result<Document> own = parse_json(printed.whole());
+  return own && says_the_same(fields, own->root());
 }
 
 // Whether an import with the default limit takes these fields, and so many bytes beside them.
 bool fits_an_entry(std::string_view fields, std::size_t more_bytes) {
   constexpr std::size_t kRestOfEntry = 1024;
+  // A short text cannot have too many values, and most texts are short.
+  if (EntryLimit().check(fields.size() + more_bytes + kRestOfEntry, fields.size() + kRestOfEntry))
+    return true;
   const auto values =
       std::ranges::count_if(fields, [](char c) { return c == ',' || c == '{' || c == '['; });
   return EntryLimit()
@@ -70,11 +74,10 @@ bool export_fields(const RecordPrinter& schema, Bytes record, JsonWriter& json) 
   constexpr std::size_t kMoreLevelsOfXml = 3;  // its root, the entry, and the values
   JsonWriter printed;
   if (!schema.print(record, printed) || !fits_an_entry(printed.whole(), 0)) return false;
-  const Result<Element> fields =
-      element_from_json(printed.whole(), kElementDepthMax - kMoreLevelsOfXml);
+  const Result<Document> fields = parse_json(printed.whole(), kElementDepthMax - kMoreLevelsOfXml);
   if (!fields) return false;
   const auto comes_back = [&](RecordLayout layout) {
-    const Result<std::string> built = build_record(schema.type(), *fields, layout);
+    const Result<std::string> built = build_record(schema, fields->root(), layout);
     return built && *built == as_text(record);
   };
   const bool is_canonical = comes_back(RecordLayout::kCanonical);
@@ -129,8 +132,7 @@ Result<std::string> import_record(const RecordPrinter* schema, const Element& en
   values.expect(fields == nullptr || schema != nullptr, "record", "a schema for its fields");
   TRY(values.result());
   if (fields == nullptr || (has_bytes && has_these_fields(*schema, bytes, *fields))) return bytes;
-  return build_record(schema->type(), *fields,
-                      is_plain ? RecordLayout::kPlain : RecordLayout::kCanonical);
+  return build_record(*schema, *fields, is_plain ? RecordLayout::kPlain : RecordLayout::kCanonical);
 }
 
 RecordPrinter control_schema(FrameKind kind) {
