@@ -33,6 +33,7 @@ Digest digest_of(Bytes bytes) {
 }
 
 std::uint64_t keyed_digest_of(Bytes bytes, std::uint64_t key) {
+  if (is_for_avx2(bytes)) return wide_keyed_digest_of(bytes.data(), bytes.size(), key);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), key);
 }
 

@@ -11,6 +11,7 @@
 namespace varve {
 
 XXH128_hash_t wide_digest_of(const void* bytes, std::size_t size);
+XXH64_hash_t wide_keyed_digest_of(const void* bytes, std::size_t size, XXH64_hash_t key);
 void add_to_wide_digest(XXH3_state_t* state, const void* bytes, std::size_t size);
 
 }  // namespace varve

@@ -17,6 +17,9 @@ struct RecordLookup {
   // Returns the record as the state has it now. The bytes must be valid until the next call or the
   // next change of the state. It is called after each transaction, so it should be quick.
   std::function<std::optional<Bytes>()> read;
+  // Optional, for large records: a checksum of what `read` would give, which is quicker than a
+  // comparison of the bytes.
+  std::function<std::uint64_t()> checksum{};
 };
 
 // Errors: kInvalidArgument when the text is no key. The error should say what a key looks like.

@@ -56,7 +56,10 @@ class RecordMap final : public Records<Record, key_of> {
   // Inserts a copy of the record, or replaces the one with the same key.
   void put(Reader record) { map_.put(record, nullptr); }
   // The same for the result of make_message<Record>().
-  void put(const MessageBytes& record) { put(record.root<Record>()); }
+  void put(const MessageBytes& record) {
+    (void)record.root<Record>();  // throws for a message of another struct
+    map_.put_canonical(record.bytes());
+  }
   // The same, but the copy is changed before it is put into the map: change(Record::Builder).
   template <typename Change>
   void put(Reader record, Change&& change) {

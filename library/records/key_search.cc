@@ -1,5 +1,7 @@
 #include "library/records/key_search.h"
 
+#include <boost/container/static_vector.hpp>
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -51,6 +53,10 @@ class UnrolledProbe {
   std::size_t key_bytes() const { return key_bytes_; }
   [[gnu::always_inline]] void look_ahead(const std::byte* slots, unsigned count) const {
     if constexpr ((kTexts & 1U) != 0) prefetch_next_texts(slots, count, key_bytes());
+  }
+  [[gnu::always_inline]] void fetch_texts(const std::byte* slot) const {
+    for (unsigned i = 0; i < kCount; ++i)
+      if ((kTexts >> i & 1U) != 0) prefetch_text(slot + words_[i].offset);
   }
   [[gnu::always_inline]] bool is_below(const std::byte* slot) const {
     return is_before<false, 0>(slot);
@@ -119,6 +125,10 @@ struct PartsProbe {
     if (layout.parts[0].kind == KeyPart::Kind::kText)
       prefetch_next_texts(slots, count, key_bytes());
   }
+  void fetch_texts(const std::byte* slot) const {
+    for (const TreeLayout::Part& part : std::span(layout.parts, layout.count))
+      if (part.kind == KeyPart::Kind::kText) prefetch_text(slot + part.offset);
+  }
   bool is_below(const std::byte* slot) const { return is_before<false>(slot); }
   bool is_not_above(const std::byte* slot) const { return is_before<true>(slot); }
 
@@ -152,6 +162,64 @@ struct PartsProbe {
   return search_tree(root, PartsProbe{layout, key});
 }
 
+// Each loop does one step of all searches, and fetches what the next step reads.
+template <typename Probe>
+[[gnu::flatten]] void find_side_by_side(const Node* root, const TreeLayout& layout,
+                                        std::span<const KeySpan> keys, const void** cells) {
+  struct Search {
+    Probe probe;
+    const Node* node;
+    const std::byte* slots = nullptr;
+    unsigned low = 0;    // a key that is not above the wanted key, or the first key of the node
+    unsigned count = 0;  // of the keys from `low` on, among which the last such key is
+  };
+  const std::size_t bytes = layout.key_bytes;
+  const auto middle = [bytes](const Search& one) {
+    return one.slots + ((one.low + (one.count / 2)) * bytes);
+  };
+  boost::container::static_vector<Search, kSearchesMax> searches;
+  for (const KeySpan key : keys) searches.push_back({Probe{layout, key}, root});
+  while (true) {
+    unsigned widest = 0;
+    for (Search& one : searches) {
+      one.slots = one.node->slot(0, bytes);
+      one.low = 0;
+      one.count = one.node->count;
+      widest = std::max(widest, one.count);
+      __builtin_prefetch(middle(one));
+    }
+    for (; widest > 1; widest -= widest / 2) {
+      for (const Search& one : searches) one.probe.fetch_texts(middle(one));
+      for (Search& one : searches) {
+        if (one.count < 2) continue;  // the first key of an inner node must not be read
+        const unsigned half = one.count / 2;
+        one.low += half * static_cast<unsigned>(one.probe.is_not_above(middle(one)));
+        one.count -= half;
+        __builtin_prefetch(middle(one));
+      }
+    }
+    if (searches.front().node->is_leaf) break;  // all leaves have one depth
+    for (Search& one : searches)
+      __builtin_prefetch(one.node = static_cast<const Inner*>(one.node)->children[one.low]);
+  }
+  for (const Search& one : searches) {
+    one.probe.fetch_texts(middle(one));
+    __builtin_prefetch(cell_at(one.node, one.low));
+  }
+  for (const Search& one : searches) {
+    const bool is_found = one.probe.is_not_above(middle(one)) && !one.probe.is_below(middle(one));
+    *cells++ = is_found ? cell_at(one.node, one.low) : nullptr;
+  }
+}
+
+template <unsigned kShape, unsigned kCount = std::bit_width(kShape) - 1>
+using ProbeOfShape = UnrolledProbe<kCount, kShape - (1U << kCount)>;
+// For keys of one or two parts.
+constexpr auto kSideBySide = []<unsigned... kIndex>(std::integer_sequence<unsigned, kIndex...>) {
+  return std::array{find_side_by_side<ProbeOfShape<kIndex + 2>>...};
+}
+(std::make_integer_sequence<unsigned, 6>());
+
 }  // namespace
 
 int compare_keys(KeySpan held, KeySpan wanted) {
@@ -182,6 +250,16 @@ TreePlace find_key(const Node* root, const TreeLayout& layout, KeySpan key) {
   if (layout.shape - 2 < kUnrolled.size()) return kUnrolled[layout.shape - 2](root, layout, key);
   if (layout.count == 1) return layout.parts[0].type->find(root, key.parts[0].address);
   return find_any(root, layout, key);
+}
+
+void find_cells(const Node* root, const TreeLayout& layout, std::span<const KeySpan> keys,
+                const void** cells) {
+  if (root == nullptr || keys.empty())
+    std::fill_n(cells, keys.size(), nullptr);
+  else if (layout.shape - 2 < kSideBySide.size())
+    kSideBySide[layout.shape - 2](root, layout, keys, cells);
+  else
+    find_side_by_side<PartsProbe>(root, layout, keys, cells);
 }
 
 std::size_t keys_before(const Node* root, const TreeLayout& layout, KeySpan wanted, bool or_equal) {

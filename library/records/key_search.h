@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 
 #include "varve/detail/key_parts.h"
 #include "varve/detail/map_node.h"
@@ -15,6 +16,11 @@ bool is_less_key(const void* one, const void* other);
 
 bool is_below(const TreeLayout& layout, const std::byte* slot, KeySpan key);
 TreePlace find_key(const Node* root, const TreeLayout& layout, KeySpan key);
+inline constexpr unsigned kSearchesMax = 16;
+// The value of each key, or null. The searches take turns, so their cache misses overlap.
+// Precondition: at most kSearchesMax keys, and a tree with values.
+void find_cells(const Node* root, const TreeLayout& layout, std::span<const KeySpan> keys,
+                const void** cells);
 // The number of keys that are smaller, or also equal.
 std::size_t keys_before(const Node* root, const TreeLayout& layout, KeySpan wanted, bool or_equal);
 

@@ -1,5 +1,7 @@
 #include "varve/detail/map_node.h"
 
+#include <algorithm>
+
 namespace varve::detail {
 
 std::size_t values_below(const Node* node) {
@@ -42,6 +44,14 @@ TreeCursor TreeCursor::at_rank(const Node* root, std::size_t rank) {
     node = inner->children[index];
   }
   return rest < node->count ? TreeCursor{root, node, static_cast<unsigned>(rest), rank} : end;
+}
+
+void TreeCursor::enter(std::size_t new_rank) {
+  *this = at_rank(root, new_rank);
+  if (leaf == nullptr) return;
+  const unsigned end = std::min<unsigned>(index + kAhead, leaf->count);
+  for (unsigned i = index - std::min(index, kAhead); i < end; ++i)
+    __builtin_prefetch(cell_at(leaf, i));
 }
 
 }  // namespace varve::detail

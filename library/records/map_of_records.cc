@@ -30,6 +30,10 @@ void MapOfRecords::put(capnp::AnyStruct::Reader record, const RecordChange* chan
   table_->put(record, change);
 }
 
+void MapOfRecords::put_canonical(Bytes record) {
+  table_->put_canonical(record);
+}
+
 bool MapOfRecords::change(const KeyParts& key, const RecordChange& change) {
   return !source().cannot_have(key) && table_->change(key, change);
 }

@@ -59,6 +59,8 @@ class MapSet {
   // Runs a transaction (R150). After an exception the maps are as before, the state's hooks say
   // `has_undone`, and the exception goes on. A Rollback gives its reply instead.
   Reply transact(const std::function<Reply()>& change);
+  // The bytes that apply() reads; empty at other times.
+  Bytes& applied() { return applied_; }
   bool is_in_transaction() const { return phase_ == Phase::kTransaction; }
   bool is_undoing() const { return phase_ == Phase::kUndo; }
 
@@ -82,6 +84,7 @@ class MapSet {
   const RecordTable* constructed_ = nullptr;     // a map whose records the first reset() dropped
   std::vector<ObjectBytes> members_;
   Phase phase_ = Phase::kOutside;
+  Bytes applied_;
 };
 
 }  // namespace varve::detail

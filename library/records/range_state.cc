@@ -148,6 +148,8 @@ RangeCursor::RangeCursor(const RangeState& range)
 void RangeCursor::start(const RangeState::Found& found) {
   left_ = std::min(found.count, rest_.limit_);
   at_ = TreeCursor::at_rank(*rest_.source_->root, found.rank);
+  cells_.clear();
+  cells_taken_ = 0;
   arrive();
 }
 
@@ -172,15 +174,27 @@ void RangeCursor::step() {
 }
 
 void RangeCursor::advance() {
-  if (!rest_.goes_backwards_ && rest_.source_->records == nullptr) {
-    at_.step_and_fetch();
-  } else if (!rest_.goes_backwards_) {
-    at_.step();
-  } else if (at_.index > 0) {
-    --at_.index, --at_.rank;
-  } else {
-    at_ = TreeCursor::at_rank(at_.root, at_.rank - 1);
+  if (rest_.source_->records != nullptr)
+    rest_.goes_backwards_ ? at_.step_back() : at_.step();
+  else
+    rest_.goes_backwards_ ? at_.step_back_and_fetch() : at_.step_and_fetch();
+}
+
+// The loop may end early or change the map, so its first search stands alone.
+const capnp::word* RangeCursor::next_indexed_record() {
+  const RecordSource& index = *rest_.source_;
+  if (cells_taken_ == 0) {
+    const void* cell = nullptr;
+    find_indexed(index, at_, rest_.goes_backwards_, {&cell, 1});
+    cells_taken_ = 1;
+    return indexed_record(index, at_, cell);
   }
+  if (cells_taken_ >= cells_.size()) {
+    cells_.resize(std::min<std::size_t>(left_, kSearchesMax));
+    cells_taken_ = 0;
+    find_indexed(index, at_, rest_.goes_backwards_, cells_);
+  }
+  return indexed_record(index, at_, cells_[cells_taken_++]);
 }
 
 // The record that the cursor's key names now. Null: it is erased, or has left the range.
@@ -209,7 +223,7 @@ void RangeCursor::arrive() {
   }
   if (at_end()) return;
   const RecordSource& source = *rest_.source_;
-  record_ = record_in(source, at_);
+  record_ = source.records == nullptr ? record_in(source, at_) : next_indexed_record();
   if (source.changes == nullptr) return;
   changes_seen_ = *source.changes;
   if (start_ == nullptr && !at_last_)

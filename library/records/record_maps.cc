@@ -135,6 +135,8 @@ Result<RecordLookup> RecordMaps::find_record(std::string_view key) const {
 
 Reply RecordMaps::transact(Apply apply_bytes, TxId txid, Bytes transaction) {
   const auto change = [&] { return apply_bytes(*this, txid, transaction); };
+  map_set_->applied() = transaction;
+  KJ_DEFER(map_set_->applied() = {});
   return map_set_->transact(std::cref(change));
 }
 

@@ -1,5 +1,7 @@
 #include "varve/detail/record_source.h"
 
+#include <boost/container/static_vector.hpp>
+
 #include <stdexcept>
 
 #include "library/records/change_rule.h"
@@ -28,6 +30,11 @@ const Cell<Bytes>* read_cell(const RecordSource& source, KeySpan key) {
   return place.is_found ? record_cell(place.leaf, place.index) : nullptr;
 }
 
+// The map's key within an entry of an index.
+KeySpan id_in(const RecordSource& index, const KeyParts& entry) {
+  return {&entry.parts[index.index_parts], entry.count - index.index_parts};
+}
+
 }  // namespace
 
 const capnp::word* record_with(const RecordSource& map, KeySpan key) {
@@ -44,13 +51,30 @@ bool RecordSource::has_old_rules() const {
   return watched.is_live && varve::has_old_rules(watched.map->state());
 }
 
-const capnp::word* record_in(const RecordSource& source, const TreeCursor& at) {
-  if (source.records == nullptr) return lend_record(source, record_at(at.leaf, at.index));
-  const KeyParts entry = key_in(source, at);
-  const Cell<Bytes>* const cell = read_cell(
-      *source.records, {&entry.parts[source.index_parts], entry.count - source.index_parts});
+const capnp::word* record_in(const RecordSource& map, const TreeCursor& at) {
+  return lend_record(map, record_at(at.leaf, at.index));
+}
+
+void find_indexed(const RecordSource& index, TreeCursor at, bool goes_backwards,
+                  std::span<const void*> cells) {
+  boost::container::static_vector<KeyParts, kSearchesMax> entries;
+  boost::container::static_vector<KeySpan, kSearchesMax> ids;
+  while (true) {
+    ids.push_back(id_in(index, entries.emplace_back(key_in(index, at))));
+    for (const KeyPart& part : ids.back())
+      if (!is_number(part.kind)) __builtin_prefetch(part.address);
+    if (ids.size() == cells.size()) break;
+    goes_backwards ? at.step_back() : at.step();
+  }
+  find_cells(*index.records->root, *index.records->layout, {ids.data(), ids.size()}, cells.data());
+}
+
+const capnp::word* indexed_record(const RecordSource& index, const TreeCursor& at,
+                                  const void* cell) {
+  if (KeyRead* read = begin_read(index.records->watched))
+    read->high = read->low = shared_key(id_in(index, key_in(index, at)));
   if (cell == nullptr) throw std::logic_error("an index names a record that its map lacks");
-  return lend_record(*source.records, cell->value());
+  return lend_record(*index.records, static_cast<const Cell<Bytes>*>(cell)->value());
 }
 
 std::size_t RecordSource::size() const {

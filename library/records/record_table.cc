@@ -13,7 +13,9 @@
 #include <utility>
 
 #include "library/records/canonical_copy.h"
+#include "library/records/canonical_form.h"
 #include "library/records/change_rule.h"
+#include "library/records/changed_in_place.h"
 #include "library/records/check_record.h"
 #include "library/records/key_copier.h"
 #include "library/records/key_search.h"
@@ -24,6 +26,9 @@
 
 namespace varve::detail {
 namespace {
+
+// From this size on, a pass over a record costs more than the bookkeeping that saves the pass.
+constexpr std::size_t kLargeRecordBytes = 4096;
 
 std::size_t words_of_root(capnp::StructSchema type) {
   const auto sizes = type.getProto().getStruct();
@@ -77,8 +82,22 @@ TreePlace RecordTable::find(KeySpan key) const {
 
 void RecordTable::put(capnp::AnyStruct::Reader record, const RecordChange* change) {
   begin_change();
+  if (change == nullptr && put_from_transaction(record)) return;
   RecordDraft draft(record, root_words_);
   put_draft(draft, change, nullptr);
+}
+
+// Most records come from the transaction, which has their objects in canonical form already.
+[[gnu::noinline]] bool RecordTable::put_from_transaction(capnp::AnyStruct::Reader record) {
+  PartWords words;
+  if (!copy_canonical_part(set_.applied(), record, words)) return false;
+  put_record(std::as_bytes(std::span(words.data(), words.size())), nullptr, std::nullopt);
+  return true;
+}
+
+void RecordTable::put_canonical(Bytes record) {
+  begin_change();
+  put_record(record, nullptr, std::nullopt);
 }
 
 bool RecordTable::change(KeySpan key, const RecordChange& change) {
@@ -109,9 +128,18 @@ void RecordTable::put_draft(capnp::MessageBuilder& draft, const RecordChange* ch
 [[gnu::noinline]] void RecordTable::put_changed(capnp::MessageBuilder& draft,
                                                 const Replaced* replaced,
                                                 std::optional<std::size_t> nested) {
-  const CanonicalCopy canonical(draft);
-  const kj::Array<capnp::word> cleared = check_.without_residue(canonical.bytes(), false);
-  const Bytes record = cleared.size() > 0 ? bytes_of_words(cleared) : canonical.bytes();
+  if (replaced != nullptr && replaced->place.is_found && !nested) {
+    const Bytes old = record_at(replaced->place.leaf, replaced->place.index);
+    const Bytes changed = old.size() < kLargeRecordBytes ? Bytes() : changed_in_place(draft, old);
+    if (!changed.empty()) return put_record(changed, replaced, nested);
+  }
+  put_record(CanonicalCopy(draft).bytes(), replaced, nested);
+}
+
+void RecordTable::put_record(Bytes canonical, const Replaced* replaced,
+                             std::optional<std::size_t> nested) {
+  const kj::Array<capnp::word> cleared = check_.without_residue(canonical, false);
+  const Bytes record = cleared.size() > 0 ? bytes_of_words(cleared) : canonical;
   KeyCopy key;
   const ReadRecord read(record);
   copy_key_of(read, key_.key_of, key);
@@ -202,13 +230,13 @@ void RecordTable::replace(const TreePlace& place, KeySpan key, Bytes record) {
   const Bytes old_home = (kept != nullptr ? kept : old)->value();
   const Generation born = tree_.begin_change();
   if (may_overwrite(*old, record)) {
+    count_out(*old);
     announce(old_id, record, *old, old_home, false);
-    count_out(old->value());
     old->overwrite(record);
     return;
   }
   const RecordCell* const cell = RecordCell::make(record, born);
-  count_out(old->value());
+  count_out(*old);
   const bool has_entries_within = !indexes_.empty() && TableIndex::point_into_record(old_id);
   if (kept == nullptr && has_entries_within && may_keep(*old)) {
     if (const auto owner = keeping_record(layout_, slot, *old)) {
@@ -238,7 +266,7 @@ void RecordTable::announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, By
   for (const auto& index : indexes_) index->update(id, home, follows);
   if (tells_follower()) follower_->on_change(id, record);
   if (open_drafts_ > 0) put_meanwhile_.push_back(&cell);
-  count_in(record);
+  count_in(cell, record);
 }
 
 bool RecordTable::erase(KeySpan key) {
@@ -260,7 +288,7 @@ void RecordTable::remove(const TreePlace& place) {
   const Cell<Bytes>* const old = record_cell(place.leaf, place.index);
   tree_.begin_change();
   ++changes_;
-  count_out(old->value());
+  count_out(*old);
   if (const auto* kept = kept_record(layout_, place.leaf->slot(place.index, layout_.key_bytes)))
     kept_bytes_ -= kept->memory_bytes();
   tree_.erase(place);
@@ -288,6 +316,7 @@ void RecordTable::clear() {
     tree_.clear();
   }
   checksum_ = record_bytes_ = kept_bytes_ = 0;
+  known_checksums_.clear();
   if (tells_follower()) follower_->on_new_content();
 }
 
@@ -316,6 +345,7 @@ void RecordTable::undo() {
     for (std::size_t i = 0; i < indexes_.size(); ++i)
       indexes_[i]->tree().replace_tree(cleared_->trees[i + 1]);
     checksum_ = cleared_->checksum;
+    known_checksums_.clear();
     record_bytes_ = cleared_->record_bytes;
     kept_bytes_ = cleared_->kept_bytes;
     cleared_bytes_ = 0;
@@ -335,14 +365,22 @@ void RecordTable::undo() {
   undo_.clear();
 }
 
-void RecordTable::count_in(Bytes record) {
-  checksum_ += record_checksum(record);
+std::uint64_t RecordTable::checksum_in(const Cell<Bytes>& cell, Bytes record) const {
+  if (record.size() < kLargeRecordBytes) return record_checksum(record);
+  const auto [known, is_new] = known_checksums_.try_emplace(&cell);
+  if (is_new) known->second = record_checksum(record);
+  return known->second;
+}
+
+void RecordTable::count_in(const Cell<Bytes>& cell, Bytes record) {
+  checksum_ += checksum_in(cell, record);
   record_bytes_ += record.size();
 }
 
-void RecordTable::count_out(Bytes record) {
-  checksum_ -= record_checksum(record);
-  record_bytes_ -= record.size();
+void RecordTable::count_out(const Cell<Bytes>& cell) {
+  checksum_ -= checksum_in(cell, cell.value());
+  record_bytes_ -= cell.value().size();
+  if (cell.value().size() >= kLargeRecordBytes) known_checksums_.erase(&cell);
 }
 
 // Comes before the tree is replaced. Readers and views may still point into it.

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "library/records/loop_start.h"
@@ -49,6 +50,7 @@ class RecordTable final {
   RecordTable(RecordMaps& state, std::string name, const MessageCheck& records,
               const KeyFunction& key, bool is_value);
   void put(capnp::AnyStruct::Reader record, const RecordChange* change);
+  void put_canonical(Bytes record);
   bool change(KeySpan key, const RecordChange& change);
   bool erase(KeySpan key);
   void clear();
@@ -112,6 +114,8 @@ class RecordTable final {
   // nothing.
   void put_changed(capnp::MessageBuilder& draft, const Replaced* replaced,
                    std::optional<std::size_t> nested);
+  bool put_from_transaction(capnp::AnyStruct::Reader record);
+  void put_record(Bytes canonical, const Replaced* replaced, std::optional<std::size_t> nested);
   void refuse_misuse(std::string_view what) const;
   void prepare_change(KeySpan key, const TreePlace& place);
   void freeze_for_loops();
@@ -123,8 +127,10 @@ class RecordTable final {
   void announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, Bytes home, bool follows);
   bool may_overwrite(const Cell<Bytes>& old, Bytes record) const;
   void remove(const TreePlace& place);
-  void count_in(Bytes record);
-  void count_out(Bytes record);
+  // `record` is what the cell has, or will get.
+  std::uint64_t checksum_in(const Cell<Bytes>& cell, Bytes record) const;
+  void count_in(const Cell<Bytes>& cell, Bytes record);
+  void count_out(const Cell<Bytes>& cell);
   void keep_tree();
   RunLoader::KeyOf key_of_stored() const;
 
@@ -145,6 +151,8 @@ class RecordTable final {
   std::optional<Cleared> cleared_;
   Follower* follower_ = nullptr;
   std::uint64_t checksum_ = 0;
+  // Of some large records of the live tree, so that no record is hashed twice.
+  mutable std::unordered_map<const Cell<Bytes>*, std::uint64_t> known_checksums_;
   std::uint64_t record_bytes_ = 0;
   std::uint64_t kept_bytes_ = 0;            // of the earlier copies that keys point into
   std::size_t open_drafts_ = 0;             // the functions of put() and change() that run now

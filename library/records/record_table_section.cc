@@ -62,6 +62,7 @@ Result<void> RecordTable::finish_load() {
   for (const auto& index : indexes_) index->tree().clear();
   keep_tree();
   kept_bytes_ = 0;
+  known_checksums_.clear();
   Result<void> loaded = loader_.finish(tree_);
   ++changes_;
   checksum_ = loaded_checksum_.exchange(0);
@@ -69,7 +70,7 @@ Result<void> RecordTable::finish_load() {
   if (loader_.has_dropped_records()) {
     checksum_ = record_bytes_ = 0;
     for (auto at = TreeCursor::at_rank(tree_.root(), 0); at.leaf != nullptr; at.step())
-      count_in(record_at(at.leaf, at.index));
+      count_in(*record_cell(at.leaf, at.index), record_at(at.leaf, at.index));
   }
   if (follower_ != nullptr) follower_->on_new_content();
   try {
@@ -102,11 +103,19 @@ std::optional<RecordLookup> RecordTable::lookup(std::string_view text) const {
   if (!is_value_ && text.data() == nullptr) return std::nullopt;
   const KeyCopy wanted = key_of_text(is_value_ ? "0" : text, layout_);
   if (!wanted.is_set()) return std::nullopt;
-  return RecordLookup{type().getProto().getId(), [this, wanted] {
-                        const TreePlace place = find(wanted.parts());
-                        return place.is_found ? std::optional(record_at(place.leaf, place.index))
-                                              : std::nullopt;
-                      }};
+  const auto cell = [this, wanted] {
+    const TreePlace place = find(wanted.parts());
+    return place.is_found ? record_cell(place.leaf, place.index) : nullptr;
+  };
+  const auto read = [cell] {
+    const Cell<Bytes>* const found = cell();
+    return found == nullptr ? std::nullopt : std::optional(found->value());
+  };
+  const auto checksum = [this, cell] {
+    const Cell<Bytes>* const found = cell();
+    return found == nullptr ? 0 : checksum_in(*found, found->value());
+  };
+  return RecordLookup{type().getProto().getId(), read, checksum};
 }
 
 bool RecordTable::has_float_keys() const {

@@ -14,6 +14,11 @@ void UndoLog::note(KeySpan key, const Cell<Bytes>* old) {
   Entry& entry = entries_[count_];
   entry.key.assign(key);
   const Bytes record = old == nullptr ? Bytes() : old->value();
+  // A loan saves the copy of a large record, but the map then keeps each version.
+  if (record.size() >= kLoanBytesMin && borrowed_bytes_ + record.size() <= kBorrowedBytesMax) {
+    Cell<Bytes>::lend(record);
+    borrowed_bytes_ += record.size();
+  }
   entry.lent = old != nullptr && old->is_lent() ? record.data() : nullptr;
   entry.offset = copies_.size();
   entry.bytes = record.size();
@@ -40,6 +45,7 @@ void UndoLog::compact() {
   }
   kept.compact_at_ =
       std::max(kCompactionBytesMin, (4 * kept.copies_.size()) + (kept.count_ * sizeof(Entry)));
+  kept.borrowed_bytes_ = borrowed_bytes_;
   *this = std::move(kept);
 }
 
@@ -47,7 +53,7 @@ void UndoLog::clear() {
   constexpr std::size_t kEntriesKept = 1024;
   constexpr std::size_t kBytesKept = 64U << 10;
   if (count_ > kEntriesKept || copies_.size() > kBytesKept) *this = UndoLog();
-  count_ = 0;
+  count_ = borrowed_bytes_ = 0;
   copies_.clear();
 }
 

@@ -257,6 +257,10 @@ class RecordWatch {
   void look(TxId txid, const FrameHeader* frame = nullptr, Bytes transaction = {},
             std::string_view submitter = {}) {
     for (Watched& record : records_) {
+      if (record.lookup.checksum) {
+        const std::uint64_t checksum = record.lookup.checksum();
+        if (std::exchange(record.checksum, checksum) == checksum) continue;
+      }
       const std::optional<Bytes> now = record.lookup.read();
       if (now && record.seen ? as_text(*now) == as_text(*record.seen) : !now && !record.seen)
         continue;
@@ -289,6 +293,7 @@ class RecordWatch {
     std::string key;
     RecordLookup lookup;
     RecordCopy seen;
+    std::optional<std::uint64_t> checksum;
   };
 
   Viewer& viewer_;

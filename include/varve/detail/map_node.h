@@ -113,12 +113,25 @@ struct TreeCursor {
     ++rank;
     if (++index == leaf->count) *this = at_rank(root, rank);
   }
-  // The same in a tree with values. It fetches some values before they are asked for.
-  void step_and_fetch() {
-    constexpr unsigned kAhead = 5;
-    if (index + kAhead < leaf->count) __builtin_prefetch(cell_at(leaf, index + kAhead));
-    step();
+  void step_back() {
+    --rank;
+    if (index-- == 0) *this = at_rank(root, rank);
   }
+  // The same in a tree with values. These fetch some values before the loop asks for them.
+  void step_and_fetch() {
+    if (index + kAhead < leaf->count) __builtin_prefetch(cell_at(leaf, index + kAhead));
+    if (index + 1 == leaf->count) return enter(rank + 1);
+    ++index, ++rank;
+  }
+  void step_back_and_fetch() {
+    if (index >= kAhead) __builtin_prefetch(cell_at(leaf, index - kAhead));
+    if (index == 0) return enter(rank - 1);
+    --index, --rank;
+  }
+  // Goes to a rank in another leaf, and fetches the values around that rank.
+  void enter(std::size_t new_rank);
+
+  static constexpr unsigned kAhead = 8;
 
   const Node* root = nullptr;
   const Node* leaf = nullptr;  // null: at the end

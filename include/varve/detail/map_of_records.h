@@ -69,6 +69,7 @@ class MapOfRecords {
 
   // The functions of RecordMap. The change of a RecordValue begins with an empty record.
   void put(capnp::AnyStruct::Reader record, const RecordChange* change);
+  void put_canonical(Bytes record);
   bool change(const KeyParts& key, const RecordChange& change);
   bool erase(const KeyParts& key);
   void clear();

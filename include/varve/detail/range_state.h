@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "varve/detail/key_parts.h"
 #include "varve/detail/record_source.h"
@@ -74,6 +75,7 @@ class RangeCursor {
   void start(const RangeState::Found& found);
   void advance();
   void arrive();
+  const capnp::word* next_indexed_record();
   const capnp::word* present_record() const;
 
   RangeState rest_;
@@ -81,8 +83,11 @@ class RangeCursor {
   std::shared_ptr<const LoopStart> start_;  // null: of a view, or by the old rules
   std::size_t left_ = 0;
   bool at_last_ = false;  // of the records that the range had, so start_ is given up
+  std::uint8_t cells_taken_ = 0;
   std::uint64_t changes_seen_ = 0;
   const capnp::word* record_ = nullptr;
+  // Of an index: the cells of some entries from here on. A change of the map drops them.
+  std::vector<const void*> cells_;
 };
 
 }  // namespace varve::detail

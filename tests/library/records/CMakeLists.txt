@@ -6,6 +6,7 @@ varve_test(records
     compound_key_test.cc
     key_order_test.cc
     key_function_test.cc
+    large_record_test.cc
     map_heap_test.cc
     map_memory_test.cc
     map_slips_test.cc

@@ -71,6 +71,23 @@ TEST_F(RecordRanges, algorithms_and_views_take_a_map_an_index_and_a_range) {
   EXPECT_EQ(ids_of(items_ | std::views::drop(1) | std::views::take(2)), Ids({2, 3}));
 }
 
+TEST_F(RecordRanges, a_long_range_of_an_index_has_each_record_in_both_directions) {
+  Ids expected;
+  for (std::uint64_t id = 10; id < 5000; ++id) {
+    put(id, id % 7 == 0 ? 5 : 6);
+    if (id % 7 == 0) expected.push_back(id);
+  }
+  EXPECT_EQ(ids_of(by_small_.equal_to(5)), expected);
+  EXPECT_EQ(ids_of(by_small_.equal_to(5).first(18)), Ids(expected.begin(), expected.begin() + 18));
+  EXPECT_EQ(ids_of(by_small_.equal_to(5).reversed()), Ids(expected.rbegin(), expected.rend()));
+  // The loop has found the next records already, and must see their changes all the same.
+  for (const Item::Reader item : by_small_.equal_to(5)) {
+    EXPECT_EQ(item.getPrice().size(), item.getId() > 140 ? 3U : 0U) << item.getId();
+    if (item.getId() >= 140)
+      items_.change(item.getId() + 7, [](Item::Builder next) { next.setPrice("new"); });
+  }
+}
+
 TEST_F(RecordRanges, an_iterator_at_the_end_has_no_record) {
   EXPECT_THROW(*items_.from(7).begin(), std::logic_error);
   EXPECT_THROW(*items_.equal_to(7).begin(), std::logic_error);
