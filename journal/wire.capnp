@@ -193,6 +193,7 @@ struct Open @0xa6d03f8e51c7b294 {
       writer @16 :Id;
     }
   }
+  onlyEnds @20 :Bool;            # of readImage: the first and the last MiB are enough
 }
 
 # An image on a node.
@@ -201,6 +202,7 @@ struct Image @0xb3f07a1d94ce6825 {
   bytes @1 :UInt64;             # of the file
   state @2 :Id;                 # digest of its records; zero: not known
   rawBytes @3 :UInt64;          # of its records before compression; 0: not known
+  onlyEnds @4 :Bool;            # in the answer to readImage: only the first and the last MiB follow
 }
 
 struct Opened @0x8e5b2a70c9d416f3 {

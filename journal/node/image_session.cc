@@ -56,19 +56,21 @@ Task<void> ImageSession::serve(wire::OpenReadImage request) {
     co_await when_told();
     co_return;
   }
+  image.only_ends = request.only_ends && image.bytes > 2 * kImageEndBytes;
   channel_->send(control_head(StreamKind::kOpened), opened(image));
   DigestStream digest;
-  auto sent = co_await send(**file, image.bytes, digest);
-  if (!copy_.images().has_come_with(request.txid, digest.finish())) keeper_.check_images();
+  auto sent = co_await send(**file, image, digest);
+  if (!image.only_ends && !copy_.images().has_come_with(request.txid, digest.finish()))
+    keeper_.check_images();
   if (sent) co_return;
   channel_->send(control_head(StreamKind::kRefused), wire::encode(wire::Refusal::of(sent.error())));
   co_await when_told();
 }
 
-Task<Result<void>> ImageSession::send(File& file, std::uint64_t bytes, DigestStream& digest) {
+Task<Result<void>> ImageSession::send(File& file, wire::HeldImage image, DigestStream& digest) {
   Pace pace = beside_log(seams_.clock, [this] { return copy_.counts().batches; });
-  kj::Promise<Result<void>> sending =
-      send_file(seams_.clock, *channel_, file, bytes, std::move(pace), &digest);
+  kj::Promise<Result<void>> sending = send_file(seams_.clock, *channel_, file, image.bytes,
+                                                std::move(pace), &digest, image.only_ends);
   kj::Promise<Result<void>> gone = when_gone().then([]() -> Result<void> { return ok(); });
   kj::Promise<Result<void>> stalled =
       kj::Promise<Error>(when_stalled(seams_.clock, *channel_, patience_))

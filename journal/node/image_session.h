@@ -30,7 +30,7 @@ class ImageSession {
 
  private:
   Task<Result<void>> check_start();
-  Task<Result<void>> send(File& file, std::uint64_t bytes, DigestStream& digest);
+  Task<Result<void>> send(File& file, wire::HeldImage image, DigestStream& digest);
   Task<Result<void>> receive(wire::HeldImage image, File* offered);
   Task<void> say_alive();
   kj::Promise<void> when_gone();

@@ -60,7 +60,8 @@ class QuorumDirectory final : public ReadOnlyDirectory {
   QuorumDirectory(Seams seams, RemoteLog place) : seams_(seams), place_(std::move(place)) {}
 
   const std::string& path() const override { return place_.address; }
-  Opened open(std::string name, OpenMode) override { return fetch(std::move(name)); }
+  Opened open(std::string name, OpenMode) override { return fetch(std::move(name), false); }
+  Opened open_ends(std::string name) { return fetch(std::move(name), true); }
   kj::Promise<Result<std::vector<std::string>>> list() override { return ask_for_names(); }
 
  private:
@@ -80,7 +81,7 @@ class QuorumDirectory final : public ReadOnlyDirectory {
     co_return std::vector<std::string>(names.begin(), names.end());
   }
 
-  Task<Result<kj::Own<File>>> fetch(std::string name) {
+  Task<Result<kj::Own<File>>> fetch(std::string name, bool only_ends) {
     const std::string whole_name = path() + "/" + name;
     const std::optional<TxId> txid = parse_image_name(name);
     if (!txid)
@@ -96,22 +97,25 @@ class QuorumDirectory final : public ReadOnlyDirectory {
                        fmt::format("fetching {}: {}; set TMPDIR to a writable directory",
                                    whole_name, made.error().text()));
       kj::Own<File>& file = *made;
-      const Result<void> fetched = co_await download(copy.node, *txid, *file);
+      const Result<void> fetched = co_await download(copy.node, *txid, *file, only_ends);
       if (fetched) co_return kj::Own<File>(kj::heap<FetchedFile>(kj::mv(file), whole_name));
       refusals += (refusals.empty() ? ": " : "; ") + fetched.error().text();
     }
     co_return fail(ErrorCode::kIo, "fetching " + whole_name + refusals);
   }
 
-  Task<Result<void>> download(const std::string& node, TxId txid, File& file) {
+  Task<Result<void>> download(const std::string& node, TxId txid, File& file, bool only_ends) {
     CO_ASSIGN_OR_RETURN(auto image, co_await ImageDownload::open(seams_, node, place_.journal, txid,
-                                                                 kViewPatience));
+                                                                 kViewPatience, only_ends));
     const ImagePieces next_piece = image->pieces();
     for (std::uint64_t offset = 0; offset < image->image().bytes;) {
       CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await next_piece());
+      if (piece.bytes.empty()) co_return fail(ErrorCode::kDamaged, node + " has sent too little");
       const std::vector<Bytes> pieces(1, piece.bytes);
       CO_TRY(co_await file.write(offset, pieces));
       offset += piece.bytes.size();
+      if (image->image().only_ends && offset == kImageEndBytes)
+        offset = image->image().bytes - kImageEndBytes;
     }
     co_return ok();
   }
@@ -290,6 +294,11 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
     return kj::heap<QuorumFrames>(seams, std::move(copies), first);
   };
   return place;
+}
+
+kj::Promise<Result<kj::Own<File>>> open_image_ends(Directory& directory, std::string name) {
+  auto* const nodes = dynamic_cast<QuorumDirectory*>(&directory);
+  return nodes != nullptr ? nodes->open_ends(std::move(name)) : directory.open(std::move(name), {});
 }
 
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {

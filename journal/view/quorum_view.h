@@ -36,6 +36,9 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
 // Logs a warning when no majority answers, and when the log has a tail that no leader confirms.
 // Errors: kIo: no node gives a copy.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
+// Opens an image of any directory. From nodes it downloads only the ends (kImageEndBytes), and the
+// file has zeros between them.
+kj::Promise<Result<kj::Own<File>>> open_image_ends(Directory& directory, std::string name);
 
 // Returns the position of the last frame before the segment that holds `txid`. A txid above the log
 // means the newest segment. nullopt: that segment is the first one, or no node gives the position.

@@ -65,13 +65,15 @@ Task<Result<std::vector<wire::HeldImage>>> ask_for_images(Seams seams, std::stri
 
 Task<Result<kj::Own<ImageDownload>>> ImageDownload::open(Seams seams, std::string address,
                                                          JournalIdentity journal, TxId txid,
-                                                         std::chrono::nanoseconds patience) {
+                                                         std::chrono::nanoseconds patience,
+                                                         bool only_ends) {
   wire::Open open = open_for_images(std::move(journal));
-  open.kind = wire::OpenReadImage{txid};
+  open.kind = wire::OpenReadImage{txid, only_ends};
   CO_ASSIGN_OR_RETURN(OpenedConnection connection,
                       co_await open_connection(seams, address, std::move(open), patience));
   const auto* image = std::get_if<wire::HeldImage>(&connection.opened);
-  if (image == nullptr || image->position.txid != txid)
+  if (image == nullptr || image->position.txid != txid ||
+      (image->only_ends && (!only_ends || image->bytes <= 2 * kImageEndBytes)))
     co_return fail(ErrorCode::kDamaged,
                    fmt::format("{} was asked for the image of txid {} and said something else",
                                address, txid.value));
@@ -84,7 +86,7 @@ ImageDownload::ImageDownload(Clock& clock, kj::Own<StreamChannel> channel, wire:
                              std::chrono::nanoseconds patience)
     : channel_(kj::mv(channel)),
       image_(std::move(image)),
-      stream_(clock, *channel_, image_.bytes, patience) {
+      stream_(clock, *channel_, image_.only_ends ? 2 * kImageEndBytes : image_.bytes, patience) {
   channel_->set_limits(kImageLimits);
 }
 

@@ -33,7 +33,8 @@ class ImageDownload {
  public:
   static Task<Result<kj::Own<ImageDownload>>> open(Seams seams, std::string address,
                                                    JournalIdentity journal, TxId txid,
-                                                   std::chrono::nanoseconds patience);
+                                                   std::chrono::nanoseconds patience,
+                                                   bool only_ends = false);
   ImageDownload(Clock& clock, kj::Own<StreamChannel> channel, wire::HeldImage image,
                 std::chrono::nanoseconds patience);
 

@@ -23,7 +23,8 @@ constexpr std::uint64_t kUnsentImageBytesMax = 2 * kImagePieceBytes;
 }  // namespace
 
 Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, std::uint64_t bytes,
-                             Pace pace, DigestStream* digest) {
+                             Pace pace, DigestStream* digest, bool only_ends) {
+  static_assert(kImageEndBytes % kGiveWayBytes == 0);
   std::uint64_t sent = 0;
   while (sent < bytes) {
     const std::chrono::nanoseconds rest = pace ? pace() : std::chrono::nanoseconds::zero();
@@ -43,6 +44,7 @@ Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, s
       channel.send_bytes(control_head(StreamKind::kImage), {piece}, {buffer});
     }
     sent += wanted;
+    if (only_ends && sent == kImageEndBytes) sent = bytes - kImageEndBytes;
   }
   co_await channel.when_unsent_below(0);
   co_return ok();

@@ -14,6 +14,10 @@
 
 namespace varve {
 
+// The first and the last so many bytes of an image have its header and its table of contents,
+// unless the image has tens of gigabytes. A reader may ask for only these ends of a larger file.
+inline constexpr std::uint64_t kImageEndBytes = 1U << 20;
+
 inline constexpr std::size_t kImagesKept = 2;  // by a node
 // What one message brings at most.
 inline constexpr std::size_t kImagePieceBytes = 128u << 10;
@@ -24,7 +28,7 @@ inline constexpr ChannelLimits kImageLimits{.frames_bytes_max = kImagePieceBytes
 // is gone is no error here: the caller listens to the channel meanwhile. kDamaged: the file has
 // become shorter. `digest` gets the bytes too.
 Task<Result<void>> send_file(Clock& clock, StreamChannel& channel, File& file, std::uint64_t bytes,
-                             Pace pace, DigestStream* digest = nullptr);
+                             Pace pace, DigestStream* digest = nullptr, bool only_ends = false);
 
 class ImageStream {
  public:

@@ -152,7 +152,10 @@ std::string encode(const Open& open) {
                                 read.after);
                             put(group.initDurableTo(), read.durable_to);
                           },
-                          [&](const OpenReadImage& read) { out.setReadImage(read.txid.value); },
+                          [&](const OpenReadImage& read) {
+                            out.setReadImage(read.txid.value);
+                            out.setOnlyEnds(read.only_ends);
+                          },
                           [&](const OpenWriteImage& write) {
                             auto group = out.initWriteImage();
                             put(group.initPosition(), write.position);
@@ -193,7 +196,7 @@ Result<Open> decode_open(Bytes bytes) {
             open.kind = OpenRead{get(in.getRead().getAfter()), get(in.getRead().getDurableTo())};
             return open;
           case schema::Open::READ_IMAGE:
-            open.kind = OpenReadImage{TxId{in.getReadImage()}};
+            open.kind = OpenReadImage{TxId{in.getReadImage()}, in.getOnlyEnds()};
             return open;
           case schema::Open::WRITE_IMAGE:
             open.kind = OpenWriteImage{get(in.getWriteImage().getPosition()),

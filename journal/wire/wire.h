@@ -249,6 +249,7 @@ struct OpenSigns {
 };
 struct OpenReadImage {
   TxId txid;
+  bool only_ends = false;  // see kImageEndBytes; a node may send the whole image all the same
 };
 struct OpenWriteImage {
   LogPosition position;  // the frame whose state it is
@@ -283,6 +284,7 @@ struct HeldImage {
   std::uint64_t bytes = 0;  // of the file
   Digest state;             // of its records; zero: not known
   std::uint64_t raw_bytes = 0;  // of its records before compression; 0: not known
+  bool only_ends = false;       // in the answer to OpenReadImage: only these follow
 };
 using Opened = std::variant<Refusal, CopyState, LogPosition, NodeFacts, HeldImage>;
 

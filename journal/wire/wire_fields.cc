@@ -176,6 +176,7 @@ void put(schema::Image::Builder out, const HeldImage& image) {
   out.setBytes(image.bytes);
   put(out.initState(), image.state);
   out.setRawBytes(image.raw_bytes);
+  out.setOnlyEnds(image.only_ends);
 }
 HeldImage get(schema::Image::Reader in) {
   HeldImage image;
@@ -183,6 +184,7 @@ HeldImage get(schema::Image::Reader in) {
   image.bytes = in.getBytes();
   image.state = get_digest(in.getState());
   image.raw_bytes = in.getRawBytes();
+  image.only_ends = in.getOnlyEnds();
   return image;
 }
 

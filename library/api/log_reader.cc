@@ -166,6 +166,7 @@ class LoopLogReader final : public LogReader {
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
     return loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
       FollowFrom from;
+      from.txid = std::max(options_.from, TxId{1});
       if (place_) from = {place_->namespace_id, place_->position};
       ahead_ = kj::heap<ReadAhead>(loop_->seams(), journal_, from);
       return ahead_->begin(began_after_);

@@ -1,7 +1,9 @@
 // `varve log` and `varve image` as a shell runs them. tests/tools/README.md names these tests.
 #include <gmock/gmock.h>
 
+#include <array>
 #include <fstream>
+#include <random>
 
 #include "base/check.h"
 #include "tests/library/rm/samples.h"
@@ -231,6 +233,17 @@ TEST_F(ViewerCommands, grep_chooses_by_text) {
   EXPECT_THAT(jobs("'[{'"), HasSubstr("no regular expression"));
 }
 
+TEST_F(ViewerCommands, grep_finds_what_grep_finds) {
+  store_five();
+  for (const std::string pattern :
+       {"job.*bob", "^txid.*4|job [12].*alice", "(x|job +3)|o+ 5", "[|]*job 2", R"(\|*job 2)",
+        R"(\<bob\>.*job|job.*\<bob\>)", R"((job) .*\1)", "zz*z|", "a{2,}|b.+}$", "5)*,|y+y+y"})
+    EXPECT_EQ(shell("varve log grep --json '" + pattern + "' rm 2>err | cksum || true"),
+              shell("varve log cat --json rm | grep -E '" + pattern + "' | cksum || true"))
+        << pattern;
+  EXPECT_THAT(shell("varve log grep '*a' rm"), HasSubstr("no regular expression"));
+}
+
 TEST_F(ViewerCommands, grep_refuses_a_pattern_that_would_take_all_memory) {
   store_five();
   for (const std::string& pattern :
@@ -319,6 +332,47 @@ TEST_F(ViewerCommands, diff_tells_added_removed_and_changed) {
   EXPECT_THAT(found, ContainsRegex("1 record only in .*, 1 record only in .*, 1 changed\nfailed"));
   EXPECT_EQ(shell("varve image diff --memory 50 rm/images/fsimage_* | sort"),
             shell("varve image diff rm/images/fsimage_* | sort"));
+}
+
+// The sides have few records in each chunk. They differ by runs of any length, and some have moved.
+TEST_F(ViewerCommands, diff_get_and_check_agree_with_a_model_in_any_order) {
+  for (unsigned seed = 0; seed < 6; ++seed) {
+    std::mt19937 random(seed);
+    std::array<std::string, 2> records;
+    std::array<unsigned, 3> counts{};  // only in the first, only in the second, changed
+    std::string moved;
+    for (unsigned name = 1000, kind = 0; name < 1400; ++name) {
+      if (random() % (1 + (seed * seed)) == 0) kind = random() % 8;
+      const auto line = [name](int mass) {
+        return fmt::format("{{\"name\":\"{}\",\"mass\":{}}}\n", name, mass);
+      };
+      if (kind != 1) records[0] += line(1);
+      if (kind != 0) (kind == 3 && seed % 2 == 0 ? moved : records[1]) += line(kind == 2 ? 2 : 1);
+      if (kind < 3) ++counts[kind];
+    }
+    records[1] = moved + records[1];
+    for (const unsigned side : {0, 1}) {
+      records[side].pop_back();
+      import_stars(R"("key name")", records[side]);
+      ASSERT_EQ(shell(fmt::format(R"(varve image export --secrets stars | awk '
+          /"chunk"/ {{ chunk = $0 }} /"record"/ && NR % 7 == 0 {{ print chunk }} {{ print }}' |
+        (rm -rf side{0}; varve image import - side{0} >/dev/null); rm -r stars)",
+                                  side)),
+                "");
+    }
+    for (const std::string memory : {"1MiB", "500"})
+      EXPECT_THAT(
+          shell("varve image diff side0 side1 --memory " + memory + " >lines"),
+          ContainsRegex(fmt::format(": {} records? only in .*, {} records? only in .*, {} ch",
+                                    counts[0], counts[1], counts[2])))
+          << seed;
+    EXPECT_THAT(shell("varve image check side1"), HasSubstr(", 0 findings"));
+    EXPECT_EQ(shell(R"(varve image cat --json side1 | sed -n '1~40p' >some
+      grep -o '1[0-9][0-9][0-9]' some | while read -r name; do
+        varve image get --json nights/$name side1
+      done | cmp - some)"),
+              "");
+  }
 }
 
 TEST_F(ViewerCommands, check_finds_what_digests_cannot) {

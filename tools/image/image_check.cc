@@ -23,10 +23,11 @@ class SectionCheck {
     choose_nevers();
     const auto look = [this](Bytes record, RecordPlace place) {
       check_record(record, place);
+      check_order(record, place);
       return ok();
     };
     CO_TRY(co_await section_.each(look));
-    if (section_.rules().has_key) CO_TRY(co_await check_keys());
+    if (section_.rules().has_key && !keys_ascend_) CO_TRY(co_await check_keys());
     for (const auto& reference : section_.rules().references) CO_TRY(co_await follow(reference));
     co_return ok();
   }
@@ -61,6 +62,16 @@ class SectionCheck {
       if (section_.printer().fits(record, never->filter, secrets_for(*never)))
         tell("impossible", record, place, never->text);
     }
+  }
+
+  // Keys that ascend are all different, and need no table.
+  void check_order(Bytes record, RecordPlace place) {
+    if (!keys_ascend_ || !section_.rules().has_key) return;
+    const KeyFields& fields = section_.rules().key;
+    Result<std::string> key = fields.key_of(record);
+    const bool is_first = place == RecordPlace{.chunk = section_.entry().first_chunk};
+    keys_ascend_ = key && (is_first || fields.is_below(last_key_, *key));
+    if (key) last_key_ = std::move(*key);
   }
 
   Task<Result<void>> check_keys() {
@@ -122,6 +133,8 @@ class SectionCheck {
   ImageSection& section_;
   std::vector<const SectionRules::Never*> nevers_;  // those that fit the schema
   std::uint64_t findings_ = 0;
+  bool keys_ascend_ = true;
+  std::string last_key_;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/utf8.h"
 #include "base/uuid.h"
+#include "journal/view/quorum_view.h"
 #include "tools/image/commands.h"
 #include "tools/view/image_view.h"
 
@@ -77,8 +78,16 @@ void print_text(const ImageReader& image, TextSink& out) {
   }
 }
 
+Task<Result<kj::Own<ImageReader>>> open_contents(Directory& directory, std::string name) {
+  CO_ASSIGN_OR_RETURN(auto ends, co_await open_image_ends(directory, name));
+  auto image = co_await ImageReader::open(kj::mv(ends));
+  if (image) co_return kj::mv(image);
+  // The table of contents of a huge image is longer than the ends.
+  co_return co_await open_image(directory, name);
+}
+
 Task<void> stat_one(Viewer& viewer, Directory& directory, std::string name) {
-  auto image = co_await open_image(directory, name);
+  auto image = co_await open_contents(directory, name);
   if (!image) {
     viewer.problem(image.error());
   } else if (viewer.options().json) {

@@ -147,6 +147,8 @@ FramePtr FrameAssembler::seal() {
 namespace {
 
 constexpr std::uint64_t kSegmentFileBytesMax = 32ull << 30;  // above every writer's
+// A quiet service has one transaction in each frame, and each write wakes the disk's thread.
+constexpr std::size_t kWriteBytes = 256U << 10;
 
 class LogImporter final : public Importer {
  public:
@@ -234,12 +236,21 @@ class LogImporter final : public Importer {
     // An edit changes the txid and the digest of the frame that is marked as durable.
     if (slot_ && frame->header().first() <= frames_->renumbering().at_or_before(old_mark_.txid))
       slot_->state.mark = last_;
-    std::vector<FramePtr> frames(1, frame);
-    co_return co_await segment_->append(kj::mv(frames));
+    held_.push_back(frame);
+    held_bytes_ += frame->bytes().size();
+    if (held_bytes_ >= kWriteBytes) CO_TRY(co_await write_held_frames());
+    co_return ok();
+  }
+
+  Task<Result<void>> write_held_frames() {
+    if (held_.empty()) co_return ok();
+    held_bytes_ = 0;
+    co_return co_await segment_->append(std::exchange(held_, {}));
   }
 
   Task<Result<void>> finish_segment() {
     if (segment_.get() == nullptr) co_return ok();
+    CO_TRY(co_await write_held_frames());
     files_.name_last(segment_->name());
     co_return co_await segment_->finish();
   }
@@ -252,6 +263,8 @@ class LogImporter final : public Importer {
   std::optional<FrameAssembler> frames_;
   std::optional<PreallocationRecord> space_;  // of the segment that the next frame opens
   kj::Own<SegmentOutput> segment_;
+  std::vector<FramePtr> held_;  // of that segment, and not yet written
+  std::size_t held_bytes_ = 0;
   LogPosition last_;
 };
 

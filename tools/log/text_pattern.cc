@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdint>
 #include <memory>
+#include <ranges>
 #include <string_view>
 #include <vector>
 
@@ -59,12 +60,23 @@ PatternSize repeated(PatternSize one, std::string_view& rest) {
   return {one.characters * copies, one.operators * copies + (most - least)};
 }
 
-Result<void> check_pattern_size(std::string_view rest) {
+struct PatternShape {
+  std::vector<std::size_t> alternatives{0};  // where the outermost ones begin
+  bool repeats_without_end = false;
+  bool refers_back = false;
+};
+
+Result<PatternShape> shape_of(std::string_view pattern) {
+  PatternShape shape;
+  std::string_view rest = pattern;
   std::vector<PatternSize> groups(1);  // the open ones, each without `last`
   PatternSize last;                    // what a repetition would repeat
   while (!rest.empty()) {
     const char c = rest.front();
     rest.remove_prefix(1);
+    const bool is_open_ended = c == '{' && rest.substr(0, rest.find('}')).ends_with(',');
+    if (c == '*' || c == '+' || is_open_ended) shape.repeats_without_end = true;
+    if (c == '|' && groups.size() == 1) shape.alternatives.push_back(pattern.size() - rest.size());
     if (c == '*' || c == '?') {
       ++last.operators;
     } else if (c == '+') {
@@ -80,6 +92,7 @@ Result<void> check_pattern_size(std::string_view rest) {
       if (c == '(') groups.emplace_back();
       if (c == '[') skip_set(rest);
       if (c == '\\' && !rest.empty()) {
+        if (rest.front() >= '1' && rest.front() <= '9') shape.refers_back = true;
         last.operators =
             std::string_view("bB<>`'").find(rest.front()) == std::string_view::npos ? 0 : 1;
         rest.remove_prefix(1);
@@ -95,7 +108,30 @@ Result<void> check_pattern_size(std::string_view rest) {
                       "characters and {} operators when its repetitions are written out",
                       kPatternDepthMax, kPatternCharactersMax, kPatternOperatorsMax));
   }
-  return ok();
+  return shape;
+}
+
+// regexec() begins anew at each character where a match could begin, so "A.*B" reads the rest of
+// the text once for each A. With "^.*" before each alternative, regexec() makes one pass.
+std::string for_one_pass(std::string pattern, const PatternShape& shape) {
+  for (const std::size_t at : std::views::reverse(shape.alternatives)) pattern.insert(at, "^.*");
+  return pattern;
+}
+
+Result<std::shared_ptr<regex_t>> compile(const std::string& pattern,
+                                         const PatternOptions& options) {
+  auto made = std::make_unique<regex_t>();
+  const int flags = REG_EXTENDED | REG_NOSUB | (options.ignore_case ? REG_ICASE : 0);
+  if (const int mistake = ::regcomp(made.get(), pattern.c_str(), flags); mistake != 0) {
+    std::array<char, 200> why{};
+    ::regerror(mistake, made.get(), why.data(), why.size());
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("{:?} is no regular expression: {}", options.pattern, why.data()));
+  }
+  return std::shared_ptr<regex_t>(made.release(), [](regex_t* old) {
+    ::regfree(old);
+    delete old;
+  });
 }
 
 }  // namespace
@@ -107,19 +143,13 @@ Result<std::function<bool(const std::string&)>> compile_pattern(const PatternOpt
     if (options.fixed && kSpecial.find(c) != kSpecial.npos) pattern += '\\';
     pattern += c;
   }
-  TRY(check_pattern_size(pattern));
-  auto made = std::make_unique<regex_t>();
-  const int flags = REG_EXTENDED | REG_NOSUB | (options.ignore_case ? REG_ICASE : 0);
-  if (const int mistake = ::regcomp(made.get(), pattern.c_str(), flags); mistake != 0) {
-    std::array<char, 200> why{};
-    ::regerror(mistake, made.get(), why.data(), why.size());
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("{:?} is no regular expression: {}", options.pattern, why.data()));
+  ASSIGN_OR_RETURN(const PatternShape shape, shape_of(pattern));
+  // The user's own pattern is compiled in each case, because "^.*" would make "*a" well formed.
+  ASSIGN_OR_RETURN(std::shared_ptr<regex_t> compiled, compile(pattern, options));
+  // Each attempt of another pattern is short. No automaton can follow a back-reference.
+  if (shape.repeats_without_end && !shape.refers_back) {
+    ASSIGN_OR_RETURN(compiled, compile(for_one_pass(pattern, shape), options));
   }
-  const std::shared_ptr<regex_t> compiled(made.release(), [](regex_t* old) {
-    ::regfree(old);
-    delete old;
-  });
   return [compiled, invert = options.invert](const std::string& text) {
     return (::regexec(compiled.get(), text.c_str(), 0, nullptr, 0) == 0) != invert;
   };

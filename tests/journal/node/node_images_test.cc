@@ -246,6 +246,28 @@ TEST_F(NodeImages, an_image_that_the_disk_does_not_read_now_keeps_its_name) {
   EXPECT_TRUE(disk(2).exists(file_of(at))) << "nothing else may cover the log";
 }
 
+TEST_F(NodeImages, a_reader_can_ask_for_only_the_ends_of_a_large_image) {
+  const auto download = [this](bool only_ends) {
+    auto opened = cluster_.world().wait(
+        ImageDownload::open(cluster_.client(2), SimCluster::address_of(1), journal(),
+                            images(1).all().back().position.txid, seconds(5), only_ends));
+    const ImagePieces pieces = opened.value().get()->pieces();
+    std::string all;
+    for (std::size_t before = 1; before != all.size();) {
+      before = all.size();
+      all += as_text(cluster_.world().wait(pieces()).value().bytes);
+    }
+    return all;
+  };
+  ASSERT_TRUE(image().bring_to(SimCluster::address_of(1)));
+  EXPECT_TRUE(download(true) == download(false));
+  rm_.append_many(2);
+  pass(seconds(1));
+  ASSERT_TRUE(image(3U << 20).bring_to(SimCluster::address_of(1)));
+  std::string whole = download(false);
+  EXPECT_TRUE(download(true) == whole.erase(kImageEndBytes, whole.size() - (2 * kImageEndBytes)));
+}
+
 TEST_F(NodeImages, a_slow_reader_holds_up_no_newer_image) {
   const TxId first = rm_.writer().committed().txid;
   TestImage large = image(5u << 20);
