@@ -33,7 +33,8 @@ target_link_libraries(peer_http PRIVATE varve_flags OpenSSL::SSL)
 add_executable(peer_fleet peers/fleet.cc)
 target_link_libraries(peer_fleet PRIVATE varve_flags OpenSSL::SSL fmt::fmt Threads::Threads)
 add_dependencies(peer_fleet fleet_manager)
-set_target_properties(churn_server file_tree skips_bench PROPERTIES EXCLUDE_FROM_ALL OFF)
+set_target_properties(churn_server file_tree skips_bench width_maps width_service
+  PROPERTIES EXCLUDE_FROM_ALL OFF)
 find_library(VARVE_ZOOKEEPER zookeeper_mt REQUIRED)
 add_executable(peer_zookeeper peers/zookeeper_sets.cc)
 target_compile_definitions(peer_zookeeper PRIVATE THREADED)  # declares the synchronous calls

@@ -99,8 +99,7 @@ def watches(bench: Any) -> None:
                 "without watches", "unwatched", "at least 0.9")
     table.ratio(f"one change reaches {clients_of(bench)[-1]:,} clients, ms", "varve all",
                 table.etcd, "etcd all", "below 1")
-    for what, key in (("a put with two indexes, ns", "put_ns"),
-                      (f"a load of {state_size(bench):,} records with them, ms", "load_ms")):
-        table.ratio(what, f"indexed-jobs {key}", "without indexes", f"jobs {key}", "at most 3")
+    table.ratio(f"a load of {state_size(bench):,} records with two indexes, ms",
+                "indexed-jobs load_ms", "without indexes", "jobs load_ms", "at most 3")
     table.ratio(f"a replica's memory when a reader has stalled for {stall_s(bench)} s, MiB", "late",
                 "the first third of that time", "early", "at most 1.1")

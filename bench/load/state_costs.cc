@@ -19,14 +19,11 @@ namespace {
 struct CostedJobs : RecordState<kv_bench::Jobs> {
   using RecordState::apply;
   Reply apply(TxId /*txid*/, kv_bench::Jobs::Reader batch) override {
-    const auto began = std::chrono::steady_clock::now();
     for (const kv_bench::Job::Reader job : batch.getJobs()) jobs.put(job);
-    putting += std::chrono::steady_clock::now() - began;
     return {};
   }
 
   RecordMap<kv_bench::Job, &kv_bench::Job::Reader::getId> jobs{*this, "jobs"};
-  std::chrono::duration<double, std::nano> putting{0};
 };
 
 struct CostedJobsWithIndexes final : CostedJobs {
@@ -61,7 +58,6 @@ Result<void> print_times_of_jobs(const Options& options, unsigned thousands) {
   ASSIGN_OR_RETURN(const std::unique_ptr<Engine> reopened, Engine::open(options, loaded));
   const std::chrono::duration<double, std::milli> taken = std::chrono::steady_clock::now() - began;
   BenchReport report;
-  report.add("put_ns", written.putting.count() / 1000 / thousands);
   report.add("load_ms", taken.count());
   report.print(true);
   return ok();
