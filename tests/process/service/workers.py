@@ -23,9 +23,10 @@ from faults import in_new_cluster, isolate, parser_of_programs
 from varve import Client
 
 DEATHS_PER_FAULT = 5
-LEASE_S, HEARTBEAT_S = 10, 2
+LEASE_S, HEARTBEAT_S, POSTPONED_S = 10, 2, 0
 if "--java" in sys.argv:  # 2,000 workers in Python need most of a small machine
-    LEASE_S, HEARTBEAT_S = 30, 8
+    # Their handshakes overload the hosts, so the manual lets a lease end two minutes late.
+    LEASE_S, HEARTBEAT_S, POSTPONED_S = 30, 8, 120
 ELECTION_TIMEOUT_S = 2  # the default
 COMMIT_S = 0.1  # a healthy leader commits a due timer within this time
 PROBE = "worker-probe"
@@ -163,7 +164,8 @@ def check_times(log, victims, fault_at):
         delays.append(written_at(expiry) - resumed_at)
     print(f"  writes resumed after {resumed_at - fault_at:.2f} s, and the dead workers had expired "
           f"{max(delays):.2f} s later", flush=True)
-    expect(max(delays) <= LEASE_S + ELECTION_TIMEOUT_S + COMMIT_S, f"too late: {delays}")
+    expect(max(delays) <= LEASE_S + ELECTION_TIMEOUT_S + COMMIT_S + POSTPONED_S,
+           f"too late: {delays}")
 
 
 def try_faults(ward, failures):
