@@ -10,6 +10,8 @@
 #include <rapidjson/reader.h>
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <cstring>
 #include <new>
 #include <utility>
@@ -20,6 +22,8 @@
 
 namespace varve {
 namespace {
+
+constexpr std::size_t kBlockBytes = 16;  // the parser reads whole blocks, also at the end
 
 // The length of the longest beginning that is UTF-8.
 std::size_t well_formed_length(std::string_view text) {
@@ -32,15 +36,24 @@ std::size_t well_formed_length(std::string_view text) {
   return text.size() - rest.size();
 }
 
-// True for most inputs, whose texts then need no check.
-bool is_ascii_without_escapes(std::string_view text) {
-  std::uint64_t all = 0;
-  for (std::size_t at = 0; at < text.size(); at += sizeof all) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, text.data() + at, sizeof word);  // the last word ends in the padding
-    all |= word;
+struct OddBytes {
+  bool needs_checks = false;  // a byte beyond ASCII, or a backslash
+  bool has_control = false;   // 0x1a to 0x1f, which RapidJSON 1.1.0 overlooks in its blocks
+};
+
+// `text` has a zero block behind its end.
+OddBytes odd_bytes_in(std::string_view text) {
+  using Block [[gnu::vector_size(kBlockBytes)]] = signed char;
+  Block odd{};
+  Block control{};
+  for (std::size_t at = 0; at < text.size(); at += kBlockBytes) {
+    Block block{};
+    std::memcpy(&block, text.data() + at, kBlockBytes);
+    odd |= (block < 0) | (block == '\\');
+    control |= (block > 0x19) & (block < 0x20);
   }
-  return (all & 0x8080808080808080) == 0 && text.find('\\') == text.npos;
+  using Words = std::array<std::uint64_t, 2>;
+  return {std::bit_cast<Words>(odd) != Words{}, std::bit_cast<Words>(control) != Words{}};
 }
 
 // No message quotes the input, which may be long and secret.
@@ -122,7 +135,6 @@ class JsonEvents final : public varve_rapidjson::BaseReaderHandler<varve_rapidjs
 }  // namespace
 
 Result<Document> parse_json(std::string_view text, std::size_t levels_max) try {
-  constexpr std::size_t kBlockBytes = 16;  // the parser reads whole blocks, also at the end
   constexpr std::size_t kUsualBytesOfValue = 8;
   constexpr std::size_t kValuesReservedMax = 128U << 10;
   if (text.size() > UINT32_MAX) return fail(ErrorCode::kTooLarge, "the JSON has 4 GiB or more");
@@ -134,7 +146,11 @@ Result<Document> parse_json(std::string_view text, std::size_t levels_max) try {
   copy.reserve(text.size() + kBlockBytes);
   copy.append(text).append(kBlockBytes, '\0');
   varve_rapidjson::InsituStringStream input(copy.data());
-  JsonEvents events(document, levels_max, !is_ascii_without_escapes({copy.data(), text.size()}));
+  const OddBytes odd = odd_bytes_in({copy.data(), text.size()});
+  if (odd.has_control)
+    return fail(ErrorCode::kInvalidArgument,
+                malformed_at(text, text.find_first_of("\x1a\x1b\x1c\x1d\x1e\x1f")));
+  JsonEvents events(document, levels_max, odd.needs_checks);
   constexpr unsigned kFlags =
       varve_rapidjson::kParseInsituFlag | varve_rapidjson::kParseNumbersAsStringsFlag;
   const auto parsed = varve_rapidjson::Reader().Parse<kFlags>(input, events);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "library/records/key_search.h"
+#include "library/records/map_heap.h"
 
 namespace varve::detail {
 
@@ -14,11 +15,11 @@ void UndoLog::note(KeySpan key, const Cell<Bytes>* old) {
   Entry& entry = entries_[count_];
   entry.key.assign(key);
   const Bytes record = old == nullptr ? Bytes() : old->value();
-  // A loan saves the copy of a large record, but the map then keeps each version.
-  if (record.size() >= kLoanBytesMin && borrowed_bytes_ + record.size() <= kBorrowedBytesMax) {
+  // A loan saves the copy of a large record. But the map then keeps that version, so only the first
+  // change gets a loan. A record above the heap's bound would need new pages for its next version.
+  constexpr std::size_t kLoanBytesMin = 16U << 10;
+  if (count_ == 0 && record.size() >= kLoanBytesMin && record.size() <= MapHeap::kTakenBytesMax)
     Cell<Bytes>::lend(record);
-    borrowed_bytes_ += record.size();
-  }
   entry.lent = old != nullptr && old->is_lent() ? record.data() : nullptr;
   entry.offset = copies_.size();
   entry.bytes = record.size();
@@ -45,7 +46,6 @@ void UndoLog::compact() {
   }
   kept.compact_at_ =
       std::max(kCompactionBytesMin, (4 * kept.copies_.size()) + (kept.count_ * sizeof(Entry)));
-  kept.borrowed_bytes_ = borrowed_bytes_;
   *this = std::move(kept);
 }
 
@@ -53,7 +53,7 @@ void UndoLog::clear() {
   constexpr std::size_t kEntriesKept = 1024;
   constexpr std::size_t kBytesKept = 64U << 10;
   if (count_ > kEntriesKept || copies_.size() > kBytesKept) *this = UndoLog();
-  count_ = borrowed_bytes_ = 0;
+  count_ = 0;
   copies_.clear();
 }
 

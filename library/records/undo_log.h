@@ -37,15 +37,12 @@ class UndoLog {
 
  private:
   static constexpr std::size_t kCompactionBytesMin = 1U << 20;
-  static constexpr std::size_t kLoanBytesMin = 16U << 10;
-  static constexpr std::size_t kBorrowedBytesMax = 1U << 20;
 
   void compact();
 
   std::vector<Entry> entries_;  // those from count_ on wait to be used again
   std::size_t count_ = 0;
   std::vector<std::byte> copies_;
-  std::size_t borrowed_bytes_ = 0;
   std::size_t compact_at_ = kCompactionBytesMin;  // bytes of copies
 };
 

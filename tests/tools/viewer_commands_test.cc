@@ -1,5 +1,6 @@
 // `varve log` and `varve image` as a shell runs them. tests/tools/README.md names these tests.
 #include <gmock/gmock.h>
+#include <sys/resource.h>
 
 #include <array>
 #include <fstream>
@@ -235,13 +236,25 @@ TEST_F(ViewerCommands, grep_chooses_by_text) {
 
 TEST_F(ViewerCommands, grep_finds_what_grep_finds) {
   store_five();
+  const std::string bodies = R"( | sed 's/.*"transaction"://; s/}$//')";
   for (const std::string pattern :
-       {"job.*bob", "^txid.*4|job [12].*alice", "(x|job +3)|o+ 5", "[|]*job 2", R"(\|*job 2)",
+       {"job.*bob", "^..oper.*job 4|job [12].*alice", "(x|job +3)|o+ 5", "[|]*job 2", R"(\|*job 2)",
         R"(\<bob\>.*job|job.*\<bob\>)", R"((job) .*\1)", "zz*z|", "a{2,}|b.+}$", "5)*,|y+y+y"})
-    EXPECT_EQ(shell("varve log grep --json '" + pattern + "' rm 2>err | cksum || true"),
-              shell("varve log cat --json rm | grep -E '" + pattern + "' | cksum || true"))
+    EXPECT_EQ(shell("varve log grep --json '" + pattern + "' rm 2>err" + bodies + " || true"),
+              shell("varve log cat --json rm" + bodies + " | grep -E '" + pattern + "' || true"))
         << pattern;
   EXPECT_THAT(shell("varve log grep '*a' rm"), HasSubstr("no regular expression"));
+}
+
+TEST_F(ViewerCommands, grep_needs_little_memory_for_a_pattern_with_many_dots) {
+  std::mt19937 random(1);
+  rm::Application application = rm::sample_application(1);
+  for (int i = 0; i < 100'000; ++i) application.user += static_cast<char>('a' + (random() % 2));
+  run_rm("rm", {rm::StoreApplication{application}});
+  EXPECT_THAT(shell("varve log grep 'a.{20}error.*' rm"), HasSubstr("no transaction matches"));
+  rusage children{};
+  ASSERT_EQ(::getrusage(RUSAGE_CHILDREN, &children), 0);
+  EXPECT_LT(children.ru_maxrss, 200 << 10) << "KiB";
 }
 
 TEST_F(ViewerCommands, grep_refuses_a_pattern_that_would_take_all_memory) {

@@ -27,10 +27,12 @@ constexpr std::uint64_t kPatternOperatorsMax = 2'000;
 struct PatternSize {
   std::uint64_t characters = 0;
   std::uint64_t operators = 0;
+  std::uint64_t choices = 0;  // dots, sets, inner alternatives and optional parts
 
   void add(PatternSize more) {
     characters += more.characters;
     operators += more.operators;
+    choices += more.choices;
   }
 };
 
@@ -57,13 +59,15 @@ PatternSize repeated(PatternSize one, std::string_view& rest) {
     most = std::from_chars(comma + 1, end, given).ec == std::errc() ? std::max(given, least)
                                                                     : most + 1;
   const std::uint64_t copies = std::max<std::uint64_t>(most, 1);
-  return {one.characters * copies, one.operators * copies + (most - least)};
+  return {one.characters * copies, one.operators * copies + (most - least),
+          one.choices * copies + (most - least)};
 }
 
 struct PatternShape {
   std::vector<std::size_t> alternatives{0};  // where the outermost ones begin
   bool repeats_without_end = false;
   bool refers_back = false;
+  std::uint64_t choices = 0;
 };
 
 Result<PatternShape> shape_of(std::string_view pattern) {
@@ -79,6 +83,7 @@ Result<PatternShape> shape_of(std::string_view pattern) {
     if (c == '|' && groups.size() == 1) shape.alternatives.push_back(pattern.size() - rest.size());
     if (c == '*' || c == '?') {
       ++last.operators;
+      if (c == '?') ++last.choices;
     } else if (c == '+') {
       last.add({last.characters, last.operators + 1});
     } else if (c == '{') {
@@ -89,9 +94,11 @@ Result<PatternShape> shape_of(std::string_view pattern) {
     } else {
       groups.back().add(last);
       last = {1, std::string_view("(|^$").find(c) == std::string_view::npos ? 0u : 1u};
+      if (c == '.' || c == '[' || c == '\\' || (c == '|' && groups.size() > 1)) last.choices = 1;
       if (c == '(') groups.emplace_back();
       if (c == '[') skip_set(rest);
       if (c == '\\' && !rest.empty()) {
+        if (std::string_view("wWsS").find(rest.front()) == std::string_view::npos) last.choices = 0;
         if (rest.front() >= '1' && rest.front() <= '9') shape.refers_back = true;
         last.operators =
             std::string_view("bB<>`'").find(rest.front()) == std::string_view::npos ? 0 : 1;
@@ -100,6 +107,7 @@ Result<PatternShape> shape_of(std::string_view pattern) {
     }
     PatternSize all = last;
     for (const PatternSize& group : groups) all.add(group);
+    shape.choices = all.choices;
     if (groups.size() > kPatternDepthMax + 1 || all.characters > kPatternCharactersMax ||
         all.operators > kPatternOperatorsMax)
       return fail(
@@ -146,8 +154,10 @@ Result<std::function<bool(const std::string&)>> compile_pattern(const PatternOpt
   ASSIGN_OR_RETURN(const PatternShape shape, shape_of(pattern));
   // The user's own pattern is compiled in each case, because "^.*" would make "*a" well formed.
   ASSIGN_OR_RETURN(std::shared_ptr<regex_t> compiled, compile(pattern, options));
-  // Each attempt of another pattern is short. No automaton can follow a back-reference.
-  if (shape.repeats_without_end && !shape.refers_back) {
+  // Each attempt of another pattern is short. No automaton can follow a back-reference. And each
+  // choice may double the states of the automaton, which regexec() never frees.
+  constexpr std::uint64_t kChoicesMax = 10;
+  if (shape.repeats_without_end && !shape.refers_back && shape.choices <= kChoicesMax) {
     ASSIGN_OR_RETURN(compiled, compile(for_one_pass(pattern, shape), options));
   }
   return [compiled, invert = options.invert](const std::string& text) {

@@ -247,10 +247,10 @@ TEST_F(NodeImages, an_image_that_the_disk_does_not_read_now_keeps_its_name) {
 }
 
 TEST_F(NodeImages, a_reader_can_ask_for_only_the_ends_of_a_large_image) {
-  const auto download = [this](bool only_ends) {
-    auto opened = cluster_.world().wait(
-        ImageDownload::open(cluster_.client(2), SimCluster::address_of(1), journal(),
-                            images(1).all().back().position.txid, seconds(5), only_ends));
+  TxId txid = rm_.writer().committed().txid;
+  const auto download = [&](bool only_ends) {
+    auto opened = cluster_.world().wait(ImageDownload::open(
+        cluster_.client(2), SimCluster::address_of(1), journal(), txid, seconds(5), only_ends));
     const ImagePieces pieces = opened.value().get()->pieces();
     std::string all;
     for (std::size_t before = 1; before != all.size();) {
@@ -263,7 +263,10 @@ TEST_F(NodeImages, a_reader_can_ask_for_only_the_ends_of_a_large_image) {
   EXPECT_TRUE(download(true) == download(false));
   rm_.append_many(2);
   pass(seconds(1));
-  ASSERT_TRUE(image(3U << 20).bring_to(SimCluster::address_of(1)));
+  txid = rm_.writer().committed().txid;
+  TestImage large(cluster_.world(), cluster_.client(2), journal(), rm_.writer().committed(),
+                  3U << 20, TestImage::Filling::kRandom);
+  ASSERT_TRUE(large.bring_to(SimCluster::address_of(1)));
   std::string whole = download(false);
   EXPECT_TRUE(download(true) == whole.erase(kImageEndBytes, whole.size() - (2 * kImageEndBytes)));
 }
