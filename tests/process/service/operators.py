@@ -160,13 +160,17 @@ class Operators(Stage):
         for host, port in zip(HOSTS, ports, strict=True):  # only the balancer knows these ports
             hidden = f':{port}"\naddress = "{host}:{CLOSED_PORT}"'
             file_of(host).write_text(file_of(host).read_text().replace(':0"', hidden))
-        self.begin()
+        # `ha status` soon fails here, because the replicas do not reach each other.
+        self.start(*HOSTS)
+        self.varve("journal format", *ADMIN, "--timeout", PATIENCE_S)
+        eventually(self.varve, "ha wait-active", *ADMIN)
+        eventually(lambda: self.varve("ha status", *ADMIN, status=1))
         balancer = ["--replica", f"lb.localhost:{self.enterContext(round_robin(ports))}"]
         client = self.follow("client", "submit", *profile_of("anna"), *balancer,
                              stdin=subprocess.PIPE, text=True)
         with client.stdin:
             for count, host in enumerate(HOSTS, 1):
-                if self.leader() != host:
+                if self.varve("ha wait-active", *ADMIN).entries[0]["leader"] != host:
                     eventually(self.varve, "ha transfer", *ADMIN, "--to", host)
                 print(json.dumps(JOB), file=client.stdin, flush=True)
                 self.assertEqual(printed_entries("client", count)[-1].get("data"), str(count))
