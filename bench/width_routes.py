@@ -110,8 +110,8 @@ class Routes:
             self.sheet.note(f"C++: {name}", own, "itself", own.seconds)
             for interface, send in (("Java", self.in_java), ("Python", self.in_python),
                                     ("HTTP", self.by_http), ("tool", self.by_tool)):
-                self.sheet.note(f"{interface}: {name}", with_servers(functools.partial(send, route)),
-                                f"C++: {name}")
+                cost = with_servers(functools.partial(send, route))
+                self.sheet.note(f"{interface}: {name}", cost, f"C++: {name}")
 
 
 @contextlib.contextmanager

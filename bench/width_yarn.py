@@ -36,7 +36,7 @@ def write_store(root: Path, applications: int) -> None:
 def moves(sheet: Sheet) -> None:
     hadoop = subprocess.check_output([ROOT / "hadoop/classpath", "3.3.6", "test"], text=True)
     options = ("--classpath", f"{ROOT}/build/hadoop/varve-hadoop.jar:{hadoop.strip()}")
-    seconds = {}
+    seconds: dict[str, float] = {}
     for name, applications in (("one", 1), ("many", sheet.size(100))):
         home = Path(sheet.home, name)
         write_store(home / "from/FSRMStateRoot", applications)
