@@ -15,14 +15,18 @@ namespace varve::detail {
 namespace {
 
 [[gnu::always_inline]] inline int compare_texts(std::string_view held, const KeyPart& wanted) {
-  // Most texts of a node differ within their first word, and that test needs no call.
-  if (held.size() >= 8 && wanted.bytes >= 8) {
-    const std::uint64_t one = word_at(reinterpret_cast<const std::byte*>(held.data()));
-    const std::uint64_t other = word_at(static_cast<const std::byte*>(wanted.address));
+  // Most texts of a node differ within their first two words, and that test needs no call.
+  const std::size_t common = std::min<std::size_t>(held.size(), wanted.bytes);
+  const auto* const first = reinterpret_cast<const std::byte*>(held.data());
+  const auto* const second = static_cast<const std::byte*>(wanted.address);
+  if (common >= 8) {
+    const std::size_t at =
+        word_at(first) != word_at(second) ? 0 : std::min<std::size_t>(8, common - 8);
+    const std::uint64_t one = word_at(first + at);
+    const std::uint64_t other = word_at(second + at);
     if (one != other) return __builtin_bswap64(one) < __builtin_bswap64(other) ? -1 : 1;
   }
-  const int order =
-      std::memcmp(held.data(), wanted.address, std::min<std::size_t>(held.size(), wanted.bytes));
+  const int order = common >= 8 && common <= 16 ? 0 : std::memcmp(first, second, common);
   if (order != 0) return order;
   if (held.size() < wanted.bytes) return -1;
   return static_cast<int>(held.size() > wanted.bytes && wanted.kind != KeyPart::Kind::kPrefix);
@@ -196,6 +200,8 @@ template <typename Probe>
         one.low += half * static_cast<unsigned>(one.probe.is_not_above(middle(one)));
         one.count -= half;
         __builtin_prefetch(middle(one));
+        // The children, or the values, follow the head of the node.
+        __builtin_prefetch(reinterpret_cast<const void* const*>(one.node + 1) + one.low);
       }
     }
     if (searches.front().node->is_leaf) break;  // all leaves have one depth
@@ -204,7 +210,9 @@ template <typename Probe>
   }
   for (const Search& one : searches) {
     one.probe.fetch_texts(middle(one));
-    __builtin_prefetch(cell_at(one.node, one.low));
+    const auto* const cell = static_cast<const std::byte*>(cell_at(one.node, one.low));
+    __builtin_prefetch(cell);
+    __builtin_prefetch(cell + 63);  // the root of a record may begin in the next line
   }
   for (const Search& one : searches) {
     const bool is_found = one.probe.is_not_above(middle(one)) && !one.probe.is_below(middle(one));

@@ -16,7 +16,7 @@ bool is_less_key(const void* one, const void* other);
 
 bool is_below(const TreeLayout& layout, const std::byte* slot, KeySpan key);
 TreePlace find_key(const Node* root, const TreeLayout& layout, KeySpan key);
-inline constexpr unsigned kSearchesMax = 16;
+inline constexpr unsigned kSearchesMax = 32;
 // The value of each key, or null. The searches take turns, so their cache misses overlap.
 // Precondition: at most kSearchesMax keys, and a tree with values.
 void find_cells(const Node* root, const TreeLayout& layout, std::span<const KeySpan> keys,

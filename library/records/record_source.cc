@@ -57,15 +57,20 @@ const capnp::word* record_in(const RecordSource& map, const TreeCursor& at) {
 
 void find_indexed(const RecordSource& index, TreeCursor at, bool goes_backwards,
                   std::span<const void*> cells) {
-  boost::container::static_vector<KeyParts, kSearchesMax> entries;
-  boost::container::static_vector<KeySpan, kSearchesMax> ids;
+  const TreeLayout& layout = *index.layout;
+  boost::container::static_vector<const std::byte*, kSearchesMax> slots;
   while (true) {
-    ids.push_back(id_in(index, entries.emplace_back(key_in(index, at))));
-    for (const KeyPart& part : ids.back())
-      if (!is_number(part.kind)) __builtin_prefetch(part.address);
-    if (ids.size() == cells.size()) break;
+    slots.push_back(at.leaf->slot(at.index, layout.key_bytes));
+    for (unsigned i = index.index_parts; i < layout.count; ++i)
+      if (layout.parts[i].kind == KeyPart::Kind::kText)
+        prefetch_text(slots.back() + layout.parts[i].offset);
+    if (slots.size() == cells.size()) break;
     goes_backwards ? at.step_back() : at.step();
   }
+  boost::container::static_vector<KeyParts, kSearchesMax> entries;
+  boost::container::static_vector<KeySpan, kSearchesMax> ids;
+  for (const std::byte* const slot : slots)
+    ids.push_back(id_in(index, entries.emplace_back(key_in(layout, slot))));
   find_cells(*index.records->root, *index.records->layout, {ids.data(), ids.size()}, cells.data());
 }
 
