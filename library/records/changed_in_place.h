@@ -1,5 +1,5 @@
 // A change of a few numbers leaves a record in canonical form. A comparison with the old record
-// proves that, and is ten times as quick as a CanonicalCopy of a record with many pointers.
+// proves that, and is quicker than a CanonicalCopy of a record with many pointers.
 #pragma once
 
 #include <capnp/message.h>
