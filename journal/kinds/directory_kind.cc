@@ -159,8 +159,12 @@ Task<Result<void>> DirectoryKind::format(Seams seams, JournalUrl url,
   Options small;  // the first writer prepares files of its own sizes
   small.segment_bytes_max = std::uint64_t{64} << 10;
   small.disk_reserve_bytes = 0;
-  CO_ASSIGN_OR_RETURN(auto journal, co_await open_journal(seams, url.path, small));
-  co_return co_await journal->close();
+  auto journal = co_await open_journal(seams, url.path, small);
+  if (journal) co_return co_await (*journal)->close();
+  if (journal.error().code() != ErrorCode::kLocked) co_return fail(journal.error());
+  // A server that waits for the format may take the new journal before this open does.
+  CO_ASSIGN_OR_RETURN(const bool is_made, co_await holds_a_journal(seams.disk, url.path));
+  co_return is_made ? ok() : fail(journal.error());
 }
 
 Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,

@@ -29,6 +29,9 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::milliseconds kStartPause{100};
+// A command or a dying process gives a directory's lock back within this time. Another server does
+// not, and the start must fail then.
+constexpr std::chrono::seconds kLockPatience{5};
 // The timeout for asking the nodes whether the journal is empty. A silent node delays the start by
 // this long.
 constexpr std::chrono::seconds kEmptyQuestionPatience{1};
@@ -262,8 +265,9 @@ bool StartAttempts::may_pass(const Error& error) const {
       return kind_of(url_).traits().far_away;
     // After a wait, the awaited command may still hold the lock, or may not have made each file.
     case ErrorCode::kLocked:
+      return awaits_command_ || seams_.clock.now() - began_ < kLockPatience;
     case ErrorCode::kNotFound:
-      return !said_.empty();
+      return awaits_command_;
     default:
       return false;
   }
@@ -277,6 +281,7 @@ Task<Result<void>> StartAttempts::pause_after(Error why) {
 Task<Result<void>> StartAttempts::pause(Error why) {
   if (std::chrono::floor<std::chrono::milliseconds>(seams_.clock.now() - began_) >= patience_)
     co_return fail(std::move(why));
+  if (why.code() != ErrorCode::kLocked) awaits_command_ = true;
   if (std::exchange(said_, why.text()) != why.text())
     seams_.log(LogLevel::kWarning, fmt::format("waiting for the journal: {}", why.text()));
   co_await seams_.clock.after(kStartPause);

@@ -53,6 +53,7 @@ class StartAttempts {
   const std::chrono::milliseconds patience_;
   const std::chrono::nanoseconds began_;
   std::string said_;
+  bool awaits_command_ = false;  // an attempt has found the journal missing or unfinished
 };
 
 // What a Service or an Engine tells its replica, and hears of its start.

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "editlog/log/local_log.h"
 #include "journal/backup/move/journal_transfer.h"
 #include "journal/backup/restore/restore.h"
 #include "journal/kinds/journal_kind.h"
@@ -18,6 +19,7 @@
 #include "tests/library/sim_submitters.h"
 #include "tests/support/sim/late_disk.h"
 #include "tests/support/sim_store.h"
+#include "tests/support/wiped_directory.h"
 #include "tests/tools/printed.h"
 #include "tools/view/journal_console.h"
 #include "tools/view/journal_options.h"
@@ -58,16 +60,23 @@ class WaitingStart : public ::testing::TestWithParam<std::string> {
     written_ = old.state();
     ASSERT_TRUE(old.close());
   }
-  void begin_to_wait() {
+  void start_after(std::chrono::milliseconds delay, const JournalUrl& journal) {
     host().disk().set_latency({.sync = std::chrono::milliseconds(5)});
-    server_ = std::make_unique<SimServer>(host(), url());
+    started_.reset();
+    server_ = std::make_unique<SimServer>(host(), journal);
     server_->options.create_if_missing = false;
     server_->options.quorum_patience = std::chrono::seconds(2);
     server_->roles.forward = false;
     server_->roles.start_patience = std::chrono::milliseconds::max();
-    starting_ = kj::Promise<Result<void>>(server_->start())
+    starting_ = host()
+                    .seams()
+                    .clock.after(delay)
+                    .then([this]() -> kj::Promise<Result<void>> { return server_->start(); })
                     .then([this](Result<void>&& result) { started_ = std::move(result); })
                     .eagerlyEvaluate(nullptr);
+  }
+  void begin_to_wait() {
+    start_after({}, url());
     world().run_for(std::chrono::seconds(3));
     ASSERT_FALSE(started_) << (*started_ ? "" : started_->error().text());
     EXPECT_TRUE(world().log_contains("waiting for the journal: "));
@@ -187,6 +196,82 @@ TEST_P(WaitingStart, waits_for_a_format_and_for_the_last_node_of_one_that_was_ki
   const Result<void> formatted = run_for(std::chrono::minutes(1), format).value();
   ASSERT_TRUE(formatted) << formatted.error().text();
   expect_it_serves();
+}
+
+// An orchestrator starts the server and the format together. Each step of the format meets the
+// start's first attempt in one round, and a later attempt in another round.
+class StartBesideFormat : public WaitingStart {
+ protected:
+  static std::string address_in(const std::string& folder) {
+    return GetParam() == "store" ? "store://a" + folder : GetParam() + "://" + folder + "/journal";
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, StartBesideFormat, ::testing::Values("store", "shared", "file"),
+                         [](const auto& kind) { return kind.param; });
+
+TEST_P(StartBesideFormat, succeeds_and_so_does_the_format) {
+  constexpr std::chrono::milliseconds kFormatAt{110};
+  for (int start_ms = 0; start_ms < 250; ++start_ms) {
+    const std::string folder = "/rm/race" + std::to_string(start_ms);
+    const JournalUrl journal = parse_journal_url(address_in(folder)).value();
+    start_after(std::chrono::milliseconds(start_ms), journal);
+    host().disk().set_latency(
+        {.sync = std::chrono::milliseconds(5), .names = std::chrono::milliseconds(1)});
+    world().run_for(kFormatAt);
+    const Result<void> formatted = run_for(std::chrono::minutes(1), [&](JournalConsole& console) {
+                                     return kind_of(journal).format(console.seams(), journal, {});
+                                   }).value();
+    ASSERT_TRUE(formatted) << start_ms << ": " << formatted.error().text();
+    world().run_for(std::chrono::seconds(1));
+    ASSERT_TRUE(started_) << start_ms;
+    ASSERT_TRUE(*started_) << start_ms << ": " << started_->error().text();
+    server_.reset();
+    wipe_directory(host().disk(), "/rm/images");
+  }
+}
+
+// A format takes the lock twice: to make the journal, and to open the journal.
+TEST(Format, succeeds_when_a_waiting_server_takes_the_new_journal_at_once) {
+  SimWorld world(1);
+  SimMachine& host = world.add_machine("rm1");
+  host.disk().add_directory("/rm/journal");
+  const Seams own = host.seams();
+  SimRandom random(1);
+  LateDisk slow(own.disk, own.clock, random);
+  slow.set_delays(std::chrono::milliseconds(10), std::chrono::milliseconds(10));
+  const Seams seams{own.clock, slow, own.network, own.random, own.workers, own.log, own.stores};
+  const JournalUrl url = parse_journal_url("file:///rm/journal").value();
+  kj::Promise<Result<void>> formatting = kind_of(url).format(seams, url, {});
+  auto directory = world.wait(host.disk().open_directory(url.path)).value();
+  kj::Own<DirectoryLock> lock;
+  while (lock.get() == nullptr) {
+    world.run_for(std::chrono::microseconds(100));
+    if (!world.wait(LocalLog::is_formatted(*directory)).value()) continue;
+    if (auto taken = world.wait(directory->lock())) lock = kj::mv(*taken);
+  }
+  const Result<void> formatted = world.wait(kj::mv(formatting));
+  EXPECT_TRUE(formatted) << formatted.error().text();
+}
+
+TEST(SecondServer, waits_for_a_short_lock_and_fails_at_a_long_lock) {
+  for (const int held_s : {2, 60}) {
+    SimWorld world(1);
+    SimMachine& host = world.add_machine("rm1");
+    host.disk().add_directory("/rm/journal");
+    const JournalUrl url = parse_journal_url("file:///rm/journal").value();
+    ASSERT_TRUE(world.wait(kind_of(url).format(host.seams(), url, {})));
+    auto directory = world.wait(host.disk().open_directory(url.path)).value();
+    const auto holder = host.seams()
+                            .clock.after(std::chrono::seconds(held_s))
+                            .attach(world.wait(directory->lock()).value())
+                            .eagerlyEvaluate(nullptr);
+    SimServer server(host, url);
+    server.roles.forward = false;
+    server.roles.start_patience = std::chrono::milliseconds::max();
+    const Result<void> started = world.wait(server.start());
+    EXPECT_EQ(started.has_value(), held_s == 2);
+    EXPECT_TRUE(started || started.error().code() == ErrorCode::kLocked);
+  }
 }
 
 // A restore stages its first files between two steps of an open. Each step is tried.
