@@ -20,6 +20,7 @@
 // It gives each transaction that the replicas have applied, once. That includes those which apply()
 // has answered with "no": the log does not have the replies. It leaves out a transaction that the
 // leader or an operator had skipped before the reader was opened. skipped() tells of a later skip.
+// Varve 0.2.0 also logged repeats. A reader that begins after the original gives such a repeat.
 //
 // In a file:// journal the last transactions before a pause come about a second late: only then
 // does the writer note on the disk that they are committed.

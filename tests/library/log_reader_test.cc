@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,9 +32,8 @@ class LogReaderTest : public ::testing::TestWithParam<std::string> {
     journal_ = on_nodes ? quorum_.url() : GetParam() + "://" + directory_.path("journal");
   }
   // A writer that commits so many, and ends.
-  void write(unsigned count) {
+  void write(unsigned count, Options options = {}) {
     LedgerMachine state;
-    Options options;
     options.journal = journal_;
     options.create_if_missing = true;
     options.image_directory = directory_.path("images");
@@ -111,6 +113,30 @@ TEST_P(LogReaderTest, leaves_out_what_is_not_wanted) {
   ASSERT_NE(reader, nullptr);
   read(*reader, 1);
   EXPECT_EQ(read_, std::vector<std::string>{written_.back()});
+}
+
+TEST_P(LogReaderTest, reads_no_segment_before_that_of_its_first_txid) {
+  Options small;
+  small.segment_transactions_max = 4;
+  write(15, small);
+  read(*open(), 15);
+  const TxId last = std::exchange(last_, TxId{});
+  int damaged = 0;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory_.path())) {
+    if (!entry.path().filename().string().starts_with("edits_0000000000000000001")) continue;
+    std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
+    std::string head(std::min<std::uintmax_t>(entry.file_size(), 1 << 20), 0);
+    file.read(head.data(), std::ssize(head));
+    const std::size_t at = head.find(written_.front());
+    if (at == std::string::npos) continue;
+    file.seekp(static_cast<std::streamoff>(at)).put('?');
+    ++damaged;
+  }
+  ASSERT_GT(damaged, 0);
+  const auto reader = open("", last);
+  ASSERT_NE(reader, nullptr);
+  read(*reader, 1);
+  EXPECT_EQ(read_.back(), written_.back());
 }
 
 TEST_P(LogReaderTest, fails_when_its_first_txid_is_purged) {
