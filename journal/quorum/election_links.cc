@@ -191,6 +191,10 @@ void ElectionLinks::follow_members() {
   }
 }
 
+std::optional<Error> ElectionLinks::outage() const {
+  return gone_to(members_) ? objection_to_home(journal_.name, members_) : std::nullopt;
+}
+
 bool ElectionLinks::nobody_writes() const {
   if (gone_to(members_)) return false;  // the journal has left the nodes
   std::size_t silent = 0;

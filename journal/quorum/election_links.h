@@ -42,6 +42,7 @@ class ElectionLinks final : public ReplicaLinks {
   // A majority of the voters has said just now that it takes no writer for alive (protocol R33).
   // One voter of a pair is enough when the other says nothing, and the ballot may be won (R58).
   bool nobody_writes() const override;
+  std::optional<Error> outage() const override;
   // The addresses of the members that have said just now that more than `txid` is committed.
   std::vector<std::string> members_ahead_of(TxId txid) const override;
   std::vector<std::string> nodes() const override;

@@ -76,8 +76,8 @@ class ReplicaLinks {
   // (R92). nullopt: the journal would accept it, or the answer is unknown, or the journal is down
   // for all replicas.
   virtual std::optional<Error> refusal() const { return std::nullopt; }
-  // Why this replica does not reach the store at all. The store may be down for all replicas, so
-  // the replica stays eligible, but it is not ready.
+  // Why this replica does not reach the store at all, or where the journal has gone. That may hold
+  // for all replicas, so the replica stays eligible, but it is not ready.
   virtual std::optional<Error> outage() const { return std::nullopt; }
   // Adds what the links know of the journal's copies, unless a writer has already filled that in.
   virtual void report(Status& /*status*/) const {}

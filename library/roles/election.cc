@@ -176,6 +176,7 @@ std::optional<Error> Election::refusal() const {
 }
 
 std::optional<Error> Election::problem() const {
+  if (is_turned_away_ && !core_.reign()) return Error(ErrorCode::kRefused, said_);
   if (links_.get() == nullptr) {
     // The heartbeat is the only write of an idle replica, so it shows a disk that hangs or is
     // read-only. Other errors, such as a lack of space, need not concern the log.

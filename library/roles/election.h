@@ -76,8 +76,8 @@ class Election final : private ElectionVoice {
   // It stands all the same, as the last one: the reason may have gone by then.
   std::optional<Error> refusal() const;
 
-  // That, or why this replica can neither commit nor follow: no majority of the voters answers it.
-  // The latter makes no replica unfit, because the nodes may be down for all of them.
+  // That, or why this replica can neither commit nor follow: the journal is closed, or no majority
+  // of the voters answers. These causes make no replica unfit, because they may hold for all.
   std::optional<Error> problem() const;
 
   // A majority of the voters says so now.

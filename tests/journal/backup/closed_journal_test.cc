@@ -260,6 +260,15 @@ TEST(ClosedQuorum, names_a_node_that_is_down_and_reaches_it_in_the_next_run) {
   EXPECT_EQ(judge_copy(status.journals.at(0)).back().word, "closed");
 }
 
+TEST(ClosedQuorum, is_not_called_open_after_a_restart_of_its_nodes) {
+  ClosingSite site("quorum");
+  ASSERT_THAT(site.close(), Succeeds());
+  for (const int number : {1, 2, 3}) site.stop_node(number);
+  for (const int number : {1, 2, 3}) site.start_node(number);
+  EXPECT_THAT(site.close({.remove = true, .dry_run = true}).out,
+              AllOf(HasSubstr("its log ends with a closing record"), Not(HasSubstr("still open"))));
+}
+
 TEST(ClosedQuorum, needs_a_majority) {
   ClosingSite site("quorum");
   const std::vector<std::string> before = site.remains();
@@ -383,6 +392,13 @@ TEST_P(RunningJournal, tells_its_clients_that_it_is_closed_and_claims_no_more_ep
   write_for(std::chrono::seconds(30));
   EXPECT_THAT(survey->findings().why_nobody_leads().text(), HasSubstr("is closed"));
   EXPECT_EQ(shared_epochs(), epochs);
+}
+
+TEST_P(RunningJournal, has_no_ready_replica_once_it_is_closed) {
+  ASSERT_THAT(close({}), Succeeds());
+  write_for(std::chrono::seconds(30));
+  for (const SimReplica* replica : {&first_, &second_})
+    EXPECT_THAT(replica->status().failure, HasSubstr("is closed"));
 }
 
 TEST_P(RunningJournal, acknowledges_nothing_once_it_is_removed) {
