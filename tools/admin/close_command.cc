@@ -70,6 +70,8 @@ class CloseRun {
                                  ending.moved));
     else if (is_ended(ending))
       print("closed", "it takes no more writes");
+    else if (ending.state == State::kClosing)
+      print("close", "its log ends with a closing record, whose commit this run confirms");
     else
       print("close", "it is still open: its leader is fenced, and it takes no more writes");
   }
