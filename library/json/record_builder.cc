@@ -23,6 +23,7 @@
 #include "library/json/scalar_bits.h"
 #include "library/records/canonical_copy.h"
 #include "library/records/canonical_form.h"
+#include "library/records/pointer_type.h"
 #include "library/records/record_draft.h"
 
 namespace varve {
@@ -79,11 +80,6 @@ Result<void> put_in_order(const StructPlan& plan, GivenFields& given) {
 // What the viewers print in place of a secret. An export never has it.
 bool is_hidden_secret(const FieldPlan& field, const Element& value) {
   return field.hidden && value.text.starts_with("<hidden, ") && value.text.ends_with(" bytes>");
-}
-
-bool is_pointer(capnp::Type type) {
-  return type.isText() || type.isData() || type.isList() || type.isStruct() || type.isInterface() ||
-         type.isAnyPointer();
 }
 
 // `data` is zero there. A hostile schema can place the field of a group outside of its struct.
@@ -288,7 +284,7 @@ Result<void> MessageFiller::fill_list(capnp::AnyPointer::Builder target, capnp::
     return each_item(
         [&](unsigned i, const Element& item) { return fill_struct(list[i], schema, plan, item); });
   }
-  if (is_pointer(type)) {
+  if (is_pointer_type(type)) {
     if (!has_room_for(8 + (sizeof(capnp::word) * size))) return too_large();
     auto list = target.initAsAnyList(capnp::ElementSize::POINTER, size)
                     .as<capnp::List<capnp::AnyPointer>>();

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/text/kj_text.h"
+#include "library/records/pointer_type.h"
 
 namespace varve {
 namespace {
@@ -145,9 +146,7 @@ FieldPlan StructPlans::plan_field(capnp::StructSchema::Field field) const {
                  .hidden = secrets_of_ != nullptr && secrets_of_->is_secret(field)};
   if (!field.getProto().isSlot()) return plan;
   const auto slot = field.getProto().getSlot();
-  if (type.isText() || type.isData() || type.isList() || type.isStruct() || type.isInterface() ||
-      type.isAnyPointer())
-    plan.pointer = slot.getOffset();
+  if (is_pointer_type(type)) plan.pointer = slot.getOffset();
   plan.has_default = plan.pointer && slot.getHadExplicitDefault();
   const auto preset = slot.getDefaultValue();
   // Both enums list the types in the same order. They differ for a parameter of a generic struct.

@@ -17,6 +17,7 @@
 #include <set>
 #include <utility>
 
+#include "library/records/pointer_type.h"
 #include "library/records/shape_table.h"
 
 namespace varve {
@@ -58,11 +59,6 @@ std::string type_text(capnp::Type type) {
   if (type.isEnum()) return short_name(type.asEnum());
   const auto which = static_cast<std::size_t>(type.which());
   return which < kNames.size() ? kNames.at(which) : "AnyPointer";
-}
-
-bool is_pointer_type(capnp::Type type) {
-  return type.isText() || type.isData() || type.isList() || type.isStruct() || type.isInterface() ||
-         type.isAnyPointer();
 }
 
 bool is_byte_string(capnp::Type type) {
