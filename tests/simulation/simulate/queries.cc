@@ -32,7 +32,10 @@ void check_answer(Stage& stage, const AskedQuery& asked, const Result<Answer>& a
   if (!answer) {
     const ErrorCode code = answer.error().code();
     stage.count(fmt::format("queries that failed: {}", to_string(code)));
-    if (code != ErrorCode::kBusy && code != ErrorCode::kClosed && !asked.is_bad)
+    // Rule U8: most names of the address lead to other clusters, as after a restore.
+    const bool is_replaced = code == ErrorCode::kRefused &&
+                             2 * stage.name_server.astray.size() > stage.site->members.size();
+    if (code != ErrorCode::kBusy && code != ErrorCode::kClosed && !asked.is_bad && !is_replaced)
       stage.judge.broken(fmt::format("a query of {} has failed for no reason: {}", asked.who,
                                      answer.error().text()));
     return;
