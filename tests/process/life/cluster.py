@@ -120,7 +120,7 @@ class Cluster:
     def install(self, name):
         host = Host(name)
         text = host.config.read_text()
-        if self.arbiter:
+        if self.arbiter and len(self.hosts) < self.size:  # `cluster add` copies the key
             text = text.replace("[replica]\n", f'[replica]\narbiter = "{self.arbiter}"\n')
         # The lead moves among all hosts, so the life has leaders with 2 threads and with none.
         threads = 0 if len(self.hosts) % 2 else 2
