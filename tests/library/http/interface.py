@@ -517,7 +517,9 @@ class WithoutSchema(ClusterTest):
             for read in (waiting.receive(), link.ask("query", b""), link.ask("call", data)):
                 self.assertEqual(self.ok(read).body, data)
                 self.assertEqual(read.headers["Content-Type"], "application/octet-stream")
-                self.assertEqual(read.headers["Varve-Txid"], done.headers["Varve-Txid"])
+                # The leader may have logged its checksums after the write.
+                self.assertGreaterEqual(int(read.headers["Varve-Txid"]),
+                                        int(done.headers["Varve-Txid"]))
         self.ok(link.ask("submit", bytes(MIB)))
         self.assertEqual(link.ask("query", b"").body, bytes(MIB))
         self.ok(link.ask("submit", b"short"))
