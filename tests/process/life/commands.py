@@ -3,6 +3,7 @@
 import dataclasses
 import re
 import shlex
+import signal
 import subprocess
 import sys
 from collections.abc import Callable
@@ -108,8 +109,10 @@ class Operator:
 
     def stop_all(self) -> None:
         processes = [host.replica for host in self.ward.hosts if host.replica] + self.daemons
-        for process in processes:
-            process.terminate()
+        # All stop at one moment. A pair's leader that outlived its standby would continue alone.
+        for number in (signal.SIGSTOP, signal.SIGTERM, signal.SIGCONT):
+            for process in processes:
+                process.send_signal(number)
         for process in processes:
             process.wait(PATIENCE_S)
         self.daemons.clear()
@@ -174,6 +177,7 @@ RUNNING = [
     Row("journal check", {(*NODES, "shared"): "varve doctor"}),
     Row("journal format", {(*NODES, *STORES): "already|has been used"}),
     Row("submit {replica} --text x"),
+    Row("query {replica} --text x"),
     Row("ha status"),
     Row("ha status --metrics"),
     Row("ha wait-active --timeout 1m"),

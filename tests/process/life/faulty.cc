@@ -31,6 +31,11 @@ class Counter : public varve::StateMachine {
     return {};
   }
 
+  varve::Result<varve::Reply> query(const varve::StateView& /*view*/,
+                                    varve::Bytes /*question*/) const override {
+    return varve::Reply{};
+  }
+
   std::shared_ptr<const varve::StateView> freeze() override {
     return std::make_shared<Count>(count_);
   }
