@@ -83,5 +83,6 @@ def new_pool(host: str, port: int, context: ssl.SSLContext | None) -> urllib3.HT
     address = "127.0.0.1" if host.endswith(".localhost") else host  # not each resolver knows these
     if context is None:
         return urllib3.HTTPConnectionPool(address, port, maxsize=IDLE_CONNECTIONS_MAX)
-    return urllib3.HTTPSConnectionPool(address, port, maxsize=IDLE_CONNECTIONS_MAX,
+    # Without ca_certs=None, Debian's urllib3 adds all authorities of the system to the context.
+    return urllib3.HTTPSConnectionPool(address, port, maxsize=IDLE_CONNECTIONS_MAX, ca_certs=None,
                                        ssl_context=context, server_hostname=host)

@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """client_test.py VARVE KV MANAGER PLAIN_SERVER [CASE]...: the package against real servers."""
 import contextlib
+import functools
 import http.client
 import http.server
 import json
@@ -20,6 +21,7 @@ from unittest import mock
 from harness import HOSTS, PATIENCE_S, TOP, ClusterTest, eventually, main  # it finds the package
 
 import varve
+from varve.connections import urllib3
 from varve.integers import Types
 
 VARVE, KV, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:5])
@@ -174,6 +176,17 @@ class Requests(WithClient):
             old.submit(put("a"))
         self.assertFalse(caught.exception.may_have_taken_effect)
         good.query({})
+
+    def test_it_trusts_no_authority_of_the_system(self):
+        ours, other = self.home / "cluster/ann", self.home / "other"
+        self.cluster.varve("cluster", "init", "--dir", other, "x.localhost")
+        tls = varve.Tls(ours / "client.pem", ours / "client.key", other / "authorities.pem")
+        # Debian's urllib3 has the system's authorities as this default.
+        pool = functools.partial(urllib3.HTTPSConnectionPool, ca_certs=ours / "authorities.pem")
+        with (mock.patch("urllib3.HTTPSConnectionPool", pool),
+              varve.Client(self.cluster.servers[:1], tls, patience_s=0,
+                           attempt_s=PATIENCE_S) as client):
+            self.assertRaisesRegex(varve.Unavailable, "CERTIFICATE_VERIFY_FAILED", client.query, {})
 
     def test_the_example_of_its_page_runs(self):
         page = (TOP / "docs/programming/python.md").read_text()
