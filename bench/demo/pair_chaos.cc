@@ -251,7 +251,7 @@ void PairChaos::sleep_up_to(std::chrono::milliseconds longest) {
 }
 
 std::string PairChaos::journal() const {
-  return address_of("rm", {stage_.replicas[0].node_address(), stage_.replicas[1].node_address()});
+  return address_of("rm", {stage_.network.address(0), stage_.network.address(1)});
 }
 
 }  // namespace varve

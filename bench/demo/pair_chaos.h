@@ -79,7 +79,6 @@ class PairChaos {
   ReplicaHost& active() { return stage_.replicas[stage_.board.newest_reign()->replica]; }
   ReplicaHost& any_replica() { return stage_.replicas[random_() % 2]; }
   ReplicaHost& other_than(const ReplicaHost& one) { return stage_.replicas[1 - one.number()]; }
-  // Reaches the nodes also while they are cut off.
   std::string journal() const;
 
   Stage stage_;

@@ -14,8 +14,8 @@ Result<void> ReplicaHost::start() {
   if (error)
     return fail(ErrorCode::kIo,
                 fmt::format("making the directory {}: {}", options_.directory, error.message()));
-  ASSIGN_OR_RETURN(port_, process_.start(words_of(options_)));
-  if (network_ != nullptr) network_->set_node(number(), process_.pid(), port_);
+  ASSIGN_OR_RETURN(const unsigned port, process_.start(words_of(options_)));
+  if (network_ != nullptr) network_->set_node(number(), process_.pid(), port);
   return ok();
 }
 

@@ -25,9 +25,6 @@ class ReplicaHost {
   const std::string& name() const { return options_.name; }
   std::size_t number() const { return options_.number; }
 
-  // Of its node in this life, past the network that can be cut.
-  std::string node_address() const { return "127.0.0.1:" + std::to_string(port_); }
-
   // Returns when its journal node listens.
   Result<void> start();
   // Sends a command (see replica_life.h), and waits until it is done.
@@ -45,7 +42,6 @@ class ReplicaHost {
   DemoReplicaOptions options_;
   CuttableNetwork* network_;
   ReplicaChild process_;
-  unsigned port_ = 0;
 };
 
 }  // namespace varve
