@@ -3,7 +3,6 @@
 import dataclasses
 import re
 import shlex
-import signal
 import subprocess
 import sys
 from collections.abc import Callable
@@ -109,10 +108,8 @@ class Operator:
 
     def stop_all(self) -> None:
         processes = [host.replica for host in self.ward.hosts if host.replica] + self.daemons
-        # All stop at one moment. A pair's leader that outlived its standby would continue alone.
-        for number in (signal.SIGSTOP, signal.SIGTERM, signal.SIGCONT):
-            for process in processes:
-                process.send_signal(number)
+        for process in processes:
+            process.terminate()
         for process in processes:
             process.wait(PATIENCE_S)
         self.daemons.clear()
@@ -125,13 +122,15 @@ class Operator:
 
     def fail_over(self) -> None:
         """The leader dies, and another replica or its next start takes a write."""
-        leader = self.ward.leader()
+        leader, guards = self.ward.leader(), self.guards()
         leader.kill()
         if self.ward.size == 1:
             leader.start()
         eventually(self.ward.write)
         leader.start()
         self.ward.leader()
+        # The node of a pair returns as a learner, and a stop before its vote would leave one copy.
+        eventually(lambda: expect_equal(self.guards(), guards, "the guards"))
 
     def return_with_one_host_less(self) -> None:
         """The stopped cluster still survives the failure of a host."""
