@@ -9,6 +9,7 @@ import collections
 import contextlib
 import datetime
 import multiprocessing
+import os
 import signal
 import sys
 import threading
@@ -86,6 +87,8 @@ class Worker:
 
 
 def run_workers(ward, workers):
+    # Real workers have machines of their own. Here their retries would starve a host that starts.
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     for worker in workers:
         client = ward.client(worker.name, worker.first_host)
         client.submit({"register": {"name": worker.name, "leaseMs": LEASE_S * 1000}})
