@@ -48,7 +48,7 @@ class LookingHold {
   Task<Result<void>> look() {
     const std::chrono::nanoseconds sent = clock_.since_boot();
     Result<void> passed = co_await look_();
-    if (passed) hold_->set_until(sent + lease_ / 4);
+    if (passed) grant_until(sent + lease_ / 4);
     if (!passed && is_final(passed.error())) end();
     co_return passed;
   }
@@ -67,7 +67,27 @@ class LookingHold {
     }
   }
 
+  // While the leader lease has lapsed, asks only whether the next epoch is free. A store with a
+  // frozen server answers that at once, although a whole fencing check hangs. The answer may come
+  // from an emptied store, so it grants a lease that is already over. That keeps the term (R159).
+  Task<Error> keep_term(Look check_unclaimed) {
+    while (true) {
+      co_await clock_.after(lease_ / 4);
+      const std::chrono::nanoseconds sent = clock_.since_boot();
+      if (hold_->until() > sent) continue;
+      const Result<void> is_free =
+          co_await within<void>(clock_, lease_ / 2, check_unclaimed(), "fencing check");
+      if (is_free) grant_until(sent);
+      if (!is_free && is_final(is_free.error())) co_return is_free.error();
+    }
+  }
+
  private:
+  // The answers of two checks can overtake each other.
+  void grant_until(std::chrono::nanoseconds until) {
+    hold_->set_until(std::max(until, hold_->until()));
+  }
+
   Clock& clock_;
   const std::chrono::nanoseconds lease_;
   const Look look_;

@@ -520,16 +520,21 @@ Task<Result<void>> StoredLog::look(Epoch own) {
   co_return passed;
 }
 
-// A fencing check reads the next claim, and then this writer's claim (S21). The second read proves
-// that the first answer came from this journal, and not from an emptied store.
-Task<Result<std::string>> StoredLog::search_claims(Epoch own) {
+Task<Result<void>> StoredLog::check_unclaimed(Epoch own) {
   const Epoch next{own.value + 1};
-  const std::uint64_t breaks = objects_.breaks();
   CO_ASSIGN_OR_RETURN(const auto claim,
                       co_await objects_.get(claim_object(next), StoreRead::kFresh));
   if (claim)
     co_return fail(ErrorCode::kFenced,
                    fmt::format("{}: another writer has claimed epoch {}", address(), next.value));
+  co_return ok();
+}
+
+// A fencing check reads the next claim, and then this writer's claim (S21). The second read proves
+// that the first answer came from this journal, and not from an emptied store.
+Task<Result<std::string>> StoredLog::search_claims(Epoch own) {
+  const std::uint64_t breaks = objects_.breaks();
+  CO_TRY(co_await check_unclaimed(own));
   if (claim_.second.empty()) co_return std::string();  // the keeper of a copy claims nothing
   const auto is_own = [&](const std::optional<StoreBytes>& bytes) {
     return bytes && (claim_.first != own || as_text(*bytes) == claim_.second);

@@ -125,6 +125,8 @@ class StoredLog {
   // Makes a fencing check, which passes if the next epoch is free and the claim of `own` is still
   // there (S21). Errors: kFenced: the next epoch is claimed; journal_lost(): the claim is gone.
   Task<Result<void>> look(Epoch own);
+  // The first half of look(). Errors: kFenced: the next epoch is claimed.
+  Task<Result<void>> check_unclaimed(Epoch own);
 
   // --- Writing ---
   // Creates one object of the tail. Only the first frame may begin a segment. Errors: kExists:

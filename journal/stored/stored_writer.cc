@@ -275,7 +275,9 @@ Task<Result<void>> StoredWriter::finish() {
 // --- In the background ---
 
 Task<void> StoredWriter::keep_looking() {
-  const Error fenced = co_await hold_.keep_looking();
+  kj::Promise<Error> looking = hold_.keep_looking();
+  kj::Promise<Error> asking = hold_.keep_term([this] { return log_.check_unclaimed(epoch_); });
+  const Error fenced = co_await looking.exclusiveJoin(kj::mv(asking));
   end_reign(fenced);
 }
 

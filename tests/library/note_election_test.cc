@@ -342,6 +342,28 @@ TEST_F(NotesInStore, R92_a_standby_that_reads_no_note_does_not_depose_the_leader
   EXPECT_THAT(all_[1].roles, IsEmpty());
 }
 
+// A frozen server of HDFS or MinIO holds up the reads of objects, but not the answer "not found".
+TEST_F(NotesInStore, R159_a_term_lasts_without_the_lease_while_the_next_epoch_is_free) {
+  all_.kill(1);
+  const std::optional<Epoch> term = all_[0].core().reign();
+  bool is_frozen = true;
+  all_.store().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
+    if (!is_frozen || call.verb != call.kGet || !all_.store().objects.contains(call.name))
+      return ok();
+    return world_.clock().after(3 * kNoteLease).then([] { return ok(); });
+  };
+  all_.rest(kNoteLease / 2);
+  EXPECT_GE(all_.until([&] { return all_.holds(0); }, 5 * kNoteLease), 5 * kNoteLease);
+  EXPECT_EQ(all_[0].core().reign(), term);
+
+  is_frozen = false;
+  EXPECT_LT(all_.until([&] { return all_.holds(0); }), 2 * kNoteLease);
+  EXPECT_EQ(all_[0].core().reign(), term);
+
+  fail_calls([](const SimStoreCall&) { return true; });
+  EXPECT_LT(all_.until([&] { return !all_[0].core().reign(); }), 2 * kNoteLease);
+}
+
 TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
   for (const bool reads_work : {false, true}) {
     const std::size_t leader = all_.leader();
