@@ -34,17 +34,14 @@ class RevokingContext(ssl.SSLContext):
     lists: list[x509.CertificateRevocationList]
 
     def wrap_socket(self, *arguments: Any, **options: Any) -> ssl.SSLSocket:
-        stream: Any = super().wrap_socket(*arguments, **options)
-        # Before Python 3.13 only the inner object has the chain.
-        for link in stream._sslobj.get_verified_chain():
-            certificate = x509.load_pem_x509_certificate(link.public_bytes().encode())
+        stream = super().wrap_socket(*arguments, **options)
+        for certificate in map(x509.load_der_x509_certificate, stream.get_verified_chain()):
             if any(one.get_revoked_certificate_by_serial_number(certificate.serial_number)
                    is not None for one in self.lists if one.issuer == certificate.issuer):
                 stream.close()
                 raise ssl.SSLCertVerificationError(
                     0, f"the certificate of {certificate.subject.rfc4514_string()} is revoked")
-        checked: ssl.SSLSocket = stream
-        return checked
+        return stream
 
 
 def load(files: Tls) -> ssl.SSLContext:
