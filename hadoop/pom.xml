@@ -13,6 +13,7 @@
   <properties>
     <!-- The jar is compiled against the oldest version that it serves. -->
     <hadoop.version>3.3.6</hadoop.version>
+    <!-- The jar runs in Hadoop's JVM, and Hadoop 3.3 runs only on Java 8 and 11. -->
     <maven.compiler.release>8</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -145,7 +146,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
         <configuration><proc>none</proc></configuration>
         <executions>
           <execution>
@@ -171,13 +172,13 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.2.5</version>
+        <version>3.7.0</version>
         <!-- hadoop/test runs the tests on the finished jar, with any version of Hadoop. -->
         <configuration><skipTests>true</skipTests></configuration>
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>

@@ -8,7 +8,7 @@ from peers.clusters import HOST, PATIENCE_S, Cluster, ClusterFailed, cpu_seconds
 from turns import Player
 
 SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "qjm")
-LIST_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath"
+LIST_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
 
 
 class Writer(Player):

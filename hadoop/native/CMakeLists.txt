@@ -11,13 +11,13 @@ endif()
 
 varve_jni_library(varve_jni SOURCES jni.cc LINKS varve_hadoop)
 
-# The tool `varve` once more, for older systems, and its back end for stores.
+# The tool `varve` once more, with only the libraries that it calls, and its back end for stores.
 add_executable(varve_jar_tool $<TARGET_OBJECTS:varve>)
 get_target_property(libraries varve LINK_LIBRARIES)
 list(REMOVE_ITEM libraries varve_flags)
 target_link_libraries(varve_jar_tool PRIVATE ${libraries})
+target_link_options(varve_jar_tool PRIVATE LINKER:--as-needed)
 add_library(varve_jar_back_end MODULE piped_back_end.cc)
 target_link_libraries(varve_jar_back_end PRIVATE varve_java_store)
-target_link_options(varve_jar_back_end PRIVATE LINKER:--exclude-libs,ALL)
+target_link_options(varve_jar_back_end PRIVATE LINKER:--exclude-libs,ALL LINKER:--as-needed)
 add_dependencies(varve_jni varve_jar_tool varve_jar_back_end)
-varve_for_older_systems(varve_jar_tool varve_jar_back_end)

@@ -2,8 +2,12 @@
 # hadoop/build ask for these targets.
 varve_library(java_events SOURCES event_queue.cc LINKS varve_base)
 
-find_path(VARVE_JNI_HEADERS jni.h HINTS $ENV{JAVA_HOME}/include /usr/lib/jvm/default-java/include
-          NO_CMAKE_FIND_ROOT_PATH)
+find_program(VARVE_JAVAC javac HINTS $ENV{JAVA_HOME}/bin)
+if(VARVE_JAVAC)
+  file(REAL_PATH ${VARVE_JAVAC} javac)
+  cmake_path(GET javac PARENT_PATH jdk_programs)
+  find_path(VARVE_JNI_HEADERS jni.h HINTS ${jdk_programs}/../include NO_CMAKE_FIND_ROOT_PATH)
+endif()
 # A C++ project needs neither jar, and several distributions have no static OpenSSL.
 find_library(VARVE_STATIC_SSL libssl.a)
 find_library(VARVE_STATIC_CRYPTO libcrypto.a)
@@ -17,22 +21,6 @@ if(NOT VARVE_JNI_HEADERS OR NOT VARVE_STATIC_SSL OR NOT VARVE_STATIC_CRYPTO)
 endif()
 # For the linter, which checks a header with the flags of any source beside it.
 include_directories(SYSTEM ${VARVE_JNI_HEADERS} ${VARVE_JNI_HEADERS}/linux)
-
-# varve_for_older_systems(TARGET...): they need no more than the C++ runtime of GCC 11.
-function(varve_for_older_systems)
-  if(VARVE_PORTABLE)
-    return()
-  endif()
-  foreach(target ${ARGN})
-    target_link_options(${target} PRIVATE LINKER:--as-needed)
-    if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-      target_link_libraries(${target} PRIVATE varve_older_runtime)
-      target_link_options(${target} PRIVATE
-        LINKER:--wrap=_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE)
-    endif()
-  endforeach()
-endfunction()
-add_library(varve_older_runtime OBJECT older_runtime.cc)
 
 # varve_jni_library(NAME SOURCES ... LINKS ...): a library that a JVM loads.
 function(varve_jni_library name)
@@ -53,12 +41,11 @@ function(varve_jni_library name)
   target_include_directories(${name} SYSTEM PRIVATE ${VARVE_JNI_HEADERS} ${VARVE_JNI_HEADERS}/linux)
   target_link_libraries(${name} PRIVATE
     ${arg_LINKS} -Wl,--whole-archive ${archives} -Wl,--no-whole-archive)
-  target_link_options(${name} PRIVATE LINKER:--no-undefined
+  target_link_options(${name} PRIVATE LINKER:--no-undefined LINKER:--as-needed
     LINKER:--version-script=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map)
   if(VARVE_PORTABLE)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc LINKER:--gc-sections)
   endif()
-  varve_for_older_systems(${name})
 endfunction()
 
 varve_jni_library(varve_java

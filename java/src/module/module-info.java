@@ -1,4 +1,4 @@
-/** For Java 9 and later. It makes the module path resolve SLF4J. */
+/** State machines that survive crashes, with standbys that take over. */
 module varve {
   requires static java.management;
   requires org.slf4j;

@@ -23,7 +23,7 @@ abstract class Awaited<T> extends CompletableFuture<T> {
 
   abstract Pending source();
 
-  /** From Java 9 on this overrides the method that makes each derived future. */
+  @Override
   public <U> CompletableFuture<U> newIncompleteFuture() {
     return new Derived<>(source());
   }

@@ -58,17 +58,17 @@ final class Callback {
     return descendants.get() != null;
   }
 
-  @SuppressWarnings("deprecation") // Java 8 has no threadId()
   Wait waits() {
     Thread caller = Thread.currentThread();
     try {
-      ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+      ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
       LockInfo lock = info == null ? null : info.getLockInfo();
       if (lock == null) {
         return Wait.OTHER;
       }
       int awaited = lock.getIdentityHashCode(); // join() waits on the object of the thread
-      if (info.getLockOwnerId() == caller.getId() || awaited == System.identityHashCode(caller)) {
+      if (info.getLockOwnerId() == caller.threadId()
+          || awaited == System.identityHashCode(caller)) {
         return Wait.FOR_THIS_THREAD;
       }
       boolean isKnown =

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>Futures complete on the thread {@code varve-events}, and fail with a {@link VarveException}.
  * A slow callback there delays the other futures, but no commit. A callback may submit. It must not
  * wait for another future of the same endpoint: {@code get()} and {@code join()} throw an {@link
- * IllegalStateException} there, from Java 9 on also those of a derived future. Any callback that
- * takes 5 s is logged with its stack trace. {@code cancel()} withdraws nothing.
+ * IllegalStateException} there, also those of a derived future. Any callback that takes 5 s
+ * is logged with its stack trace. {@code cancel()} withdraws nothing.
  */
 public interface Endpoint extends AutoCloseable {
   /**

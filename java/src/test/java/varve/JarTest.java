@@ -3,7 +3,6 @@ package varve;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertThrows;
-import static org.junit.Assume.assumeFalse;
 
 import java.io.File;
 import java.lang.reflect.InvocationTargetException;
@@ -24,7 +23,6 @@ public class JarTest extends World {
 
   @Test
   public void onTheModulePathItBringsItsLoggerAndFindsItsNativeLibrary() throws Exception {
-    assumeFalse(isJava8());
     String example = classPath().split(File.pathSeparator)[0];
     run(tool(), "journal", "format", "file://" + path("data") + "/journal");
     String said =

@@ -5,7 +5,6 @@ import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertSame;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
-import static org.junit.Assume.assumeFalse;
 
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -95,7 +94,6 @@ public class ThreadsTest extends World {
 
   @Test
   public void aWaitForADerivedFutureThrowsToo() throws Exception {
-    assumeFalse(isJava8());
     CountDownLatch attached = new CountDownLatch(1);
     Replica replica = start(new Notes().on("apply a", attached::await));
     CompletableFuture<Long> waiting =

@@ -130,10 +130,6 @@ public abstract class World {
     return task;
   }
 
-  static boolean isJava8() {
-    return System.getProperty("java.version").startsWith("1.");
-  }
-
   static String classPath() {
     return System.getProperty("java.class.path");
   }

@@ -53,7 +53,7 @@ public final class NativeLibrary {
     } catch (RuntimeException e) {
       throw new IOException(
           String.format(
-              "loading Varve's native library: %s. From Java 24 on, start the JVM with"
+              "loading Varve's native library: %s. Start the JVM with"
                   + " --enable-native-access=ALL-UNNAMED, or =varve on the module path",
               e),
           e);

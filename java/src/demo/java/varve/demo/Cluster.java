@@ -118,6 +118,7 @@ final class Cluster {
     command.add(Paths.get(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(Arrays.asList("-Xcheck:jni", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(Arrays.asList("-XX:-UsePerfData", "-Xms48m", "-Xmx48m", "-XX:+AlwaysPreTouch"));
+    command.add("--enable-native-access=ALL-UNNAMED");
     command.addAll(Arrays.asList("-Dorg.slf4j.simpleLogger.showDateTime=true", "-cp", classPath));
     command.addAll(Arrays.asList(words));
     return command;
@@ -166,9 +167,8 @@ final class Cluster {
     run(Arrays.asList("sh", "-c", "kill -" + name + " " + pid(host)));
   }
 
-  /** Java 8 has no Process.pid(), so the host's program writes it. */
-  String pid(String host) throws IOException {
-    return new String(Files.readAllBytes(file(host).resolveSibling("pid")), UTF_8);
+  String pid(String host) {
+    return Long.toString(running.get(host).pid());
   }
 
   /** Waits for a leader. The words are options of `varve ha wait-active`. */

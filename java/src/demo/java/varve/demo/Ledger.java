@@ -39,8 +39,6 @@ public final class Ledger extends MapState {
   public static void main(String[] args) throws Exception {
     System.out.println(BEGINS);
     Path file = Paths.get(args[2]);
-    String pid = Files.readSymbolicLink(Paths.get("/proc/self")).toString();
-    Files.write(file.resolveSibling("pid"), pid.getBytes(UTF_8));
     Replica.builder(file)
         .option("checkpoint_transactions", Long.parseLong(args[1]))
         .option("extra_transactions_kept", Long.parseLong(args[1]))
