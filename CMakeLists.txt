@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.23)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS include/varve/version.h version REGEX "^#define VARVE_VERSION ")
 string(REGEX REPLACE ".*\"(.*)\"" "\\1" version "${version}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/varve/version.h)

@@ -1,4 +1,4 @@
-// Task<T>: C++20 coroutines over KJ promises.
+// Task<T>: coroutines over KJ promises.
 //
 // KJ 0.9 has no coroutines of its own, and g++ 12 fails on a coroutine whose return type has a
 // destructor that may throw, as kj::Promise's may. Task<T> is that return type with a noexcept

@@ -24,8 +24,10 @@ macro(varve_need_modules target package)
   varve_need(${target}_FOUND "${modules}" ${package})
 endmacro()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
-  string(APPEND problems "\n  Varve needs g++ 12 or newer, and found ${CMAKE_CXX_COMPILER_VERSION}")
+# tests/platforms/arm takes Debian's cross compiler, which is older.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16
+   AND NOT CMAKE_CROSSCOMPILING)
+  string(APPEND problems "\n  Varve needs g++ 16 or newer, and found ${CMAKE_CXX_COMPILER_VERSION}")
 endif()
 set(FOUND_LIBATOMIC TRUE)  # Debian's CapnProto package looks for a builtin in a way only C accepts
 # For its tools, and for the libraries of tests and daemons.
@@ -67,4 +69,9 @@ if(VARVE_BUILD_TESTS)
 endif()
 if(problems)
   message(FATAL_ERROR "Libraries are missing, or have a wrong version:${problems}")
+endif()
+if(CapnProto_VERSION VERSION_LESS 1)
+  set(VARVE_KJ_HEADERS varve/detail/kj_0_9)  # its header gives the reason
+  target_include_directories(PkgConfig::varve_capnp INTERFACE
+    ${PROJECT_SOURCE_DIR}/include/${VARVE_KJ_HEADERS})
 endif()

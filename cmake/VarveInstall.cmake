@@ -26,6 +26,9 @@ install(FILES ${PROJECT_BINARY_DIR}/varveConfig.cmake ${PROJECT_BINARY_DIR}/varv
 
 # From the folder of varve.pc to the prefix, so that the installed tree can be moved.
 file(RELATIVE_PATH prefix_from_pc /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+if(VARVE_KJ_HEADERS)
+  set(kj_headers_for_pc " -I\${includedir}/${VARVE_KJ_HEADERS}")
+endif()
 configure_file(cmake/varve.pc.in ${PROJECT_BINARY_DIR}/varve.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/varve.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 

@@ -18,11 +18,15 @@ add_library(varve_static STATIC ${objects})
 add_library(varve::varve ALIAS varve_shared)
 add_library(varve::static ALIAS varve_static)
 foreach(library varve_shared varve_static)
-  target_compile_features(${library} INTERFACE cxx_std_20)
+  target_compile_features(${library} INTERFACE cxx_std_23)
   target_compile_options(${library} INTERFACE -fno-strict-aliasing)  # see varve_flags
   target_include_directories(${library} INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+  if(VARVE_KJ_HEADERS)
+    target_include_directories(${library} INTERFACE
+      $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/${VARVE_KJ_HEADERS}>)
+  endif()
   # The public headers show these two.
   target_link_libraries(${library} PUBLIC tl::expected PkgConfig::varve_capnp)
   set_target_properties(${library} PROPERTIES OUTPUT_NAME varve LINKER_LANGUAGE CXX)

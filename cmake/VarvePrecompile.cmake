@@ -12,7 +12,6 @@ function(varve_precompiled_headers name)
   target_link_libraries(${name} PRIVATE varve_flags ${arg_LINKS})
   target_compile_options(${name} PRIVATE ${arg_OPTIONS})
   target_precompile_headers(${name} PRIVATE ${arg_HEADERS})
-  set_target_properties(${name} PROPERTIES VARVE_HAS_PRECOMPILED_HEADERS ON)
 endfunction()
 
 # Gives all targets below `folder` that link varve_flags the precompiled headers that fit them.
@@ -29,8 +28,7 @@ function(varve_precompile folder)
     if(NOT headers)
       set(headers varve_precompiled)
     endif()
-    set_target_properties(${target} PROPERTIES
-      PRECOMPILE_HEADERS_REUSE_FROM ${headers} VARVE_HAS_PRECOMPILED_HEADERS ON)
+    set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM ${headers})
   endforeach()
   get_property(subfolders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
   foreach(subfolder ${subfolders})
@@ -39,7 +37,6 @@ function(varve_precompile folder)
 endfunction()
 
 set(headers
-  ${VARVE_FIRST_HEADER}
   <algorithm> <array> <atomic> <chrono> <compare> <condition_variable> <coroutine> <cstring> <deque>
   <functional> <future> <iterator> <map> <memory> <mutex> <optional> <ranges> <set> <span> <string>
   <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>

@@ -56,11 +56,11 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_OPTIMIZE_DEPENDENCIES ON)
 
 add_library(varve_flags INTERFACE)
-target_compile_features(varve_flags INTERFACE cxx_std_20)
+target_compile_features(varve_flags INTERFACE cxx_std_23)
 target_compile_options(varve_flags INTERFACE
   -Wall -Wextra -Wpedantic $<$<CXX_COMPILER_ID:GNU>:-Wshadow=local> -Wnon-virtual-dtor
   -Woverloaded-virtual -Wno-missing-field-initializers $<$<BOOL:${VARVE_WERROR}>:-Werror>
-  # g++ 12 does not see that kj::Maybe guards the value in it.
+  # g++ does not see that kj::Maybe guards the value in it.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # Nobody replaces our functions when a program is loaded. So g++ may inline them in spite of -fPIC.
 # scripts/mutants does replace them, in a debug build.
@@ -73,17 +73,10 @@ target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_include_directories(varve_flags INTERFACE
   ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/generated)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-  set(VARVE_FIRST_HEADER ${PROJECT_SOURCE_DIR}/base/kj_own_first.h)
-  # The precompiled headers begin with it, and nothing may stand before them.
-  set(precompiled $<BOOL:$<TARGET_PROPERTY:VARVE_HAS_PRECOMPILED_HEADERS>>)
-  target_compile_options(varve_flags INTERFACE
-    "$<$<NOT:${precompiled}>:--include=${VARVE_FIRST_HEADER}>")
-endif()
 if(VARVE_PRECOMPILE)
   # Libraries and programs share precompiled headers, which fit only code with these same flags.
   target_compile_options(varve_flags INTERFACE -fPIC
-    # KJ and the standard library switch these warnings off where they are wrong. g++ 12 forgets
+    # KJ and the standard library switch these warnings off where they are wrong. g++ forgets
     # that when it reads the headers precompiled.
     $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>)
   target_compile_definitions(varve_flags INTERFACE
@@ -157,7 +150,7 @@ function(varve_schema folder)
   add_library(varve_${folder}_schema STATIC ${sources} ${headers})
   target_include_directories(varve_${folder}_schema SYSTEM PUBLIC
     $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
-  target_compile_features(varve_${folder}_schema PUBLIC cxx_std_20)
+  target_compile_features(varve_${folder}_schema PUBLIC cxx_std_23)
   target_link_libraries(varve_${folder}_schema PUBLIC PkgConfig::varve_capnp)
   if(VARVE_SANITIZE)
     target_compile_options(varve_${folder}_schema PRIVATE -fsanitize=${VARVE_SANITIZE})
@@ -171,12 +164,9 @@ function(varve_less_optimized)
     return()
   endif()
   set(options -O1)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-     AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
     # -O2 implies these, and g++ refuses precompiled headers that were made with other settings.
     list(APPEND options -munroll-only-small-loops -mvzeroupper)
-  elseif(VARVE_PORTABLE)
-    list(APPEND options -mvzeroupper)  # the same for its g++ 12.4
   endif()
   foreach(folder ${ARGN})
     get_property(targets DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/${folder} PROPERTY BUILDSYSTEM_TARGETS)

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "base/check.h"
 
 namespace varve {
@@ -21,7 +23,7 @@ ErrorCode code_of(RecoveryRow row) {
       break;
   }
   CHECK(false, describe(row).label);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 }  // namespace

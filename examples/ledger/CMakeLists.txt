@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.23)
+cmake_minimum_required(VERSION 4.4)
 project(ledger LANGUAGES CXX)
 find_package(varve REQUIRED)
 foreach(version v1 v2)

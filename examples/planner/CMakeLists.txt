@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.23)
+cmake_minimum_required(VERSION 4.4)
 project(planner LANGUAGES CXX)
 find_package(varve REQUIRED)
 add_executable(planner planner.cc)

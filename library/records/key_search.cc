@@ -24,7 +24,7 @@ namespace {
         word_at(first) != word_at(second) ? 0 : std::min<std::size_t>(8, common - 8);
     const std::uint64_t one = word_at(first + at);
     const std::uint64_t other = word_at(second + at);
-    if (one != other) return __builtin_bswap64(one) < __builtin_bswap64(other) ? -1 : 1;
+    if (one != other) return std::byteswap(one) < std::byteswap(other) ? -1 : 1;
   }
   const int order = common >= 8 && common <= 16 ? 0 : std::memcmp(first, second, common);
   if (order != 0) return order;

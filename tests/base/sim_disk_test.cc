@@ -332,7 +332,7 @@ TEST_F(SimDiskTest, loses_a_sync_that_power_fails_in) {
   write(*file, 0, sectors("b"));
   auto syncing = file->sync();
   disk_.power_off();
-  EXPECT_THROW(world_.wait(kj::mv(syncing)), kj::Exception);
+  EXPECT_THROW((void)world_.wait(kj::mv(syncing)), kj::Exception);
   crash({kLost()});
   EXPECT_EQ(letters("f"), "a");
 }

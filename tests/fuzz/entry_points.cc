@@ -1,5 +1,7 @@
 #include "tests/fuzz/entry_points.h"
 
+#include <utility>
+
 #include "base/check.h"
 
 namespace varve::fuzz {
@@ -26,7 +28,7 @@ const EntryPoint& entry_point(std::string_view name) {
     if (entry.name == name) return entry;
   }
   CHECK(false, "no entry point", name);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 }  // namespace varve::fuzz

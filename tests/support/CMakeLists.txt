@@ -1,6 +1,6 @@
 # What the tests of several folders share; not a test itself.
 add_library(varve_test_paths STATIC test_paths.cc)
-target_compile_features(varve_test_paths PUBLIC cxx_std_20)
+target_compile_features(varve_test_paths PUBLIC cxx_std_23)
 target_include_directories(varve_test_paths PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(varve_test_paths PRIVATE
   VARVE_SOURCE_DIR="${PROJECT_SOURCE_DIR}" VARVE_BINARY_DIR="${PROJECT_BINARY_DIR}")

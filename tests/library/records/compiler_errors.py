@@ -50,7 +50,7 @@ def main():
         source = Path(work, "mistake.cc")
         for mistake, advice in MISTAKES.items():
             source.write_text(PROGRAM % mistake, encoding="utf-8")
-            command = [*sys.argv[1:], "-std=gnu++20", "-fsyntax-only", str(source)]
+            command = [*sys.argv[1:], "-std=gnu++23", "-fsyntax-only", str(source)]
             said = subprocess.run(command, capture_output=True, text=True, check=False).stderr
             lines = said.splitlines()
             first = next((line for line in lines if ": error: " in line), "")

@@ -1,6 +1,6 @@
 # As a part of Varve's tests: installs Varve below the build directory, and builds and runs programs
 # of a user against that. By itself: those programs, with a schema of their own.
-cmake_minimum_required(VERSION 3.23)
+cmake_minimum_required(VERSION 4.4)
 if(NOT DEFINED CMAKE_PROJECT_NAME)
   project(consumer LANGUAGES C CXX)  # C: Debian's CapnProto package asks for it
   set(PACKAGES varve CapnProto CACHE STRING "In the order in which they are looked for")

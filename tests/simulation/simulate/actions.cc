@@ -332,8 +332,10 @@ void move_under_waiting_replicas(Stage& stage, std::unique_ptr<Site> target) {
 bool move(Stage& stage) {
   if (stage.history.reigns() == 0) return false;
   const std::string_view scheme = stage.site->kind().scheme;
-  const Kind& kind = draw_target(
-      stage, [scheme](const Kind& other) { return other.scheme != scheme || scheme == "store"; });
+  const std::function<bool(const Kind&)> fits = [scheme](const Kind& other) {
+    return other.scheme != scheme || scheme == "store";
+  };
+  const Kind& kind = draw_target(stage, fits);
   often_make_an_image(stage);
   if (stage.random().percent(30)) stop_everything(stage);
   auto target = std::make_unique<Site>(stage, kind);
