@@ -155,7 +155,8 @@ TEST(SharedMove, fences_the_writer_and_leaves_a_directory_that_takes_no_other) {
 }
 
 TEST(SharedMove, is_not_done_again) {
-  for (const JournalUrl& to : {SimCluster().url(), kDirectory}) {
+  const JournalUrl quorum = SimCluster().url();  // the loop would keep that cluster's event loop
+  for (const JournalUrl& to : {quorum, kDirectory}) {
     SharedMoves moving;
     moving.write();
     ASSERT_TRUE(moving.move(to));

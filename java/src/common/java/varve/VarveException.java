@@ -19,6 +19,7 @@ public class VarveException extends IOException {
   private final byte[] ticket;
 
   /** For the mocks of your tests. The cause may be null. */
+  @SuppressWarnings("this-escape") // super.initCause() reaches no subclass
   public VarveException(ErrorCode code, String message, Throwable cause) {
     this(code, message, new byte[0]);
     if (cause != null) {
@@ -27,6 +28,7 @@ public class VarveException extends IOException {
   }
 
   /** For Varve's own use: an error of the native library. */
+  @SuppressWarnings("exports") // no user calls this constructor
   protected VarveException(FieldReader fields) {
     this(ErrorCode.valueOf(fields.text().toUpperCase(Locale.ROOT)), fields.text(), fields.bytes());
   }

@@ -7,6 +7,7 @@ import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
 import java.io.InputStream;
+import java.net.URI;
 import java.net.URL;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -194,7 +195,7 @@ public class TimersTest extends World {
   public void theMetricsHaveTheProgramsGauges() throws Exception {
     Replica replica = own(file().option("http", "127.0.0.1:0").start(new Crew()));
     write(replica, "lease a 600000");
-    URL page = new URL("http://127.0.0.1:" + replica.status().httpPort() + "/metrics");
+    URL page = URI.create("http://127.0.0.1:" + replica.status().httpPort() + "/metrics").toURL();
     for (String text = ""; !text.contains("\ncrew_leases{of=\"a \\\"crew\\\"\"} 1\n"); ) {
       Thread.sleep(100);
       text = textOf(page.openStream());
