@@ -164,7 +164,8 @@ function(varve_less_optimized)
     return()
   endif()
   set(options -O1)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  if(VARVE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+     AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
     # -O2 implies these, and g++ refuses precompiled headers that were made with other settings.
     list(APPEND options -munroll-only-small-loops -mvzeroupper)
   endif()

@@ -4,10 +4,13 @@
 // A compiler must not do that for a class that declares operator!= too (P2468), so g++ 13 and later
 // refuse the header. A schema's generated source includes none of Varve's headers, so only the
 // include path can add the operators.
-#pragma once
 #pragma GCC system_header
 
 #include_next <kj/string.h>
+
+// No #pragma once: for the linter this file is the source, and #include_next first finds it again.
+#ifndef VARVE_KJ_0_9_STRING_H
+#define VARVE_KJ_0_9_STRING_H
 
 namespace kj {
 
@@ -19,3 +22,5 @@ inline bool operator!=(const char* left, const StringPtr& right) {
 }
 
 }  // namespace kj
+
+#endif

@@ -126,7 +126,7 @@ public class FirstContainerTest {
       boolean endsALine = i > 0 && golden[i - 1] == '\n';
       assertTrue(endsALine || NodeList.read(Arrays.copyOf(golden, i), 7).isEmpty());
       byte[] flipped = golden.clone();
-      flipped[i] ^= 0xff;
+      flipped[i] ^= (byte) 0xff;
       assertFalse(nodes.equals(NodeList.read(flipped, 7)));
     }
   }

@@ -126,6 +126,7 @@ public final class NativeLibrary {
    * Most JVMs have loaded the machine's C++ runtime. The spare one is for a machine without it. The
    * portable library needs neither.
    */
+  @SuppressWarnings("restricted") // load() names the option of the JVM
   private static void link(Path directory, String library) {
     try {
       System.load(directory.resolve(library).toString());
