@@ -13,6 +13,7 @@
 
 #include "base/deadline.h"
 #include "base/task.h"
+#include "base/tasks.h"
 #include "journal/lease_times.h"
 #include "journal/lost_journal.h"
 #include "journal/reign_hold.h"
@@ -70,19 +71,23 @@ class LookingHold {
   // While the leader lease has lapsed, asks only whether the next epoch is free. A store with a
   // frozen server answers that at once, although a whole fencing check hangs. The answer may come
   // from an emptied store, so it grants a lease that is already over. That keeps the term (R159).
-  Task<Error> keep_term(Look check_unclaimed) {
+  Task<void> keep_term(Look check_unclaimed) {
+    Tasks questions;  // they overlap, because some of them go to the frozen server
     while (true) {
-      co_await clock_.after(lease_ / 4);
-      const std::chrono::nanoseconds sent = clock_.since_boot();
-      if (hold_->until() > sent) continue;
-      const Result<void> is_free =
-          co_await within<void>(clock_, lease_ / 2, check_unclaimed(), "fencing check");
-      if (is_free) grant_until(sent);
-      if (!is_free && is_final(is_free.error())) co_return is_free.error();
+      co_await clock_.after(lease_ / 8);
+      if (hold_->until() <= clock_.since_boot()) questions.add(ask(check_unclaimed));
     }
   }
 
  private:
+  // Only keep_looking() reports a successor.
+  Task<void> ask(const Look& check_unclaimed) {
+    const std::chrono::nanoseconds sent = clock_.since_boot();
+    const Result<void> is_free =
+        co_await within<void>(clock_, lease_, check_unclaimed(), "fencing check");
+    if (is_free) grant_until(sent);
+  }
+
   // The answers of two checks can overtake each other.
   void grant_until(std::chrono::nanoseconds until) {
     hold_->set_until(std::max(until, hold_->until()));

@@ -275,9 +275,8 @@ Task<Result<void>> StoredWriter::finish() {
 // --- In the background ---
 
 Task<void> StoredWriter::keep_looking() {
-  kj::Promise<Error> looking = hold_.keep_looking();
-  kj::Promise<Error> asking = hold_.keep_term([this] { return log_.check_unclaimed(epoch_); });
-  const Error fenced = co_await looking.exclusiveJoin(kj::mv(asking));
+  const Task<void> asking = hold_.keep_term([this] { return log_.check_unclaimed(epoch_); });
+  const Error fenced = co_await hold_.keep_looking();
   end_reign(fenced);
 }
 

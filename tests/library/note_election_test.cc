@@ -343,13 +343,16 @@ TEST_F(NotesInStore, R92_a_standby_that_reads_no_note_does_not_depose_the_leader
 }
 
 // A frozen server of HDFS or MinIO holds up the reads of objects, but not the answer "not found".
+// Behind a load balancer, some requests go to that server.
 TEST_F(NotesInStore, R159_a_term_lasts_without_the_lease_while_the_next_epoch_is_free) {
   all_.kill(1);
   const std::optional<Epoch> term = all_[0].core().reign();
   bool is_frozen = true;
+  unsigned claims_read = 0;
   all_.store().before = [&](const SimStoreCall& call) -> kj::Promise<Result<void>> {
-    if (!is_frozen || call.verb != call.kGet || !all_.store().objects.contains(call.name))
-      return ok();
+    if (!is_frozen || call.verb != call.kGet) return ok();
+    const bool meets_frozen = call.name.starts_with("epochs/") && ++claims_read % 3 != 0;
+    if (!meets_frozen && !all_.store().objects.contains(call.name)) return ok();
     return world_.clock().after(3 * kNoteLease).then([] { return ok(); });
   };
   all_.rest(kNoteLease / 2);
