@@ -14,7 +14,9 @@
 namespace varve {
 namespace {
 
-constexpr unsigned kStoreThreadsMax = 32;
+// A call to a frozen server keeps its thread for minutes, although its caller has given up. The
+// calls that the store still answers must not queue behind such calls.
+constexpr unsigned kStoreThreadsMax = 256;
 
 // Takes the news of a watch to the loop. A store may keep its watches for longer than the loop
 // runs.

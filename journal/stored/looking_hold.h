@@ -50,17 +50,18 @@ class LookingHold {
     const std::chrono::nanoseconds sent = clock_.since_boot();
     Result<void> passed = co_await look_();
     if (passed) grant_until(sent + lease_ / 4);
+    if (passed) passed_at_ = sent;
     if (!passed && is_final(passed.error())) end();
     co_return passed;
   }
 
   // Repeats the fencing check until it finds a successor or lost data: 8 times per election
   // timeout, and 16 times while the answers are slow or fail. So the next answer can arrive before
-  // the leader lease ends.
-  Task<Error> keep_looking() {
+  // the leader lease ends. `check_unclaimed`: see keep_term().
+  Task<Error> keep_looking(Look check_unclaimed = {}) {
     while (true) {
       const std::chrono::nanoseconds sent = clock_.now();
-      const Result<void> passed = co_await within<void>(clock_, lease_, look(), "fencing check");
+      const Result<void> passed = co_await look_in_time(check_unclaimed);
       if (!passed && is_final(passed.error())) co_return passed.error();
       const std::chrono::nanoseconds took = clock_.now() - sent;
       const std::chrono::nanoseconds interval = lease_ / (passed && took < lease_ / 64 ? 8 : 16);
@@ -68,23 +69,30 @@ class LookingHold {
     }
   }
 
-  // While the leader lease has lapsed, asks only whether the next epoch is free. A store with a
-  // frozen server answers that at once, although a whole fencing check hangs. The answer may come
-  // from an emptied store, so it grants a lease that is already over. That keeps the term (R159).
-  Task<void> keep_term(Look check_unclaimed) {
+ private:
+  // In election timeouts. A fault that lasts longer may be this term's alone.
+  static constexpr int kHangMax = 30;
+
+  Task<Result<void>> look_in_time(const Look& check_unclaimed) {
+    const Task<void> meanwhile = keep_term(check_unclaimed);
+    co_return co_await within<void>(clock_, lease_, look(), "fencing check");
+  }
+
+  // While a fencing check hangs, asks only whether the next epoch is free. A store with a frozen
+  // server answers that at once. The answer may come from an emptied store, so it grants a lease
+  // that is already over. That keeps the term (R159).
+  Task<void> keep_term(const Look& check_unclaimed) {
     Tasks questions;  // they overlap, because some of them go to the frozen server
-    while (true) {
+    while (check_unclaimed && clock_.since_boot() - passed_at_ < kHangMax * lease_) {
       co_await clock_.after(lease_ / 8);
       if (hold_->until() <= clock_.since_boot()) questions.add(ask(check_unclaimed));
     }
   }
 
- private:
   // Only keep_looking() reports a successor.
   Task<void> ask(const Look& check_unclaimed) {
     const std::chrono::nanoseconds sent = clock_.since_boot();
-    const Result<void> is_free =
-        co_await within<void>(clock_, lease_, check_unclaimed(), "fencing check");
+    const Result<void> is_free = co_await check_unclaimed();
     if (is_free) grant_until(sent);
   }
 
@@ -97,6 +105,7 @@ class LookingHold {
   const std::chrono::nanoseconds lease_;
   const Look look_;
   const std::shared_ptr<ReignHold> hold_;
+  std::chrono::nanoseconds passed_at_{0};
 };
 
 }  // namespace varve

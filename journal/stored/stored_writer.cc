@@ -275,8 +275,8 @@ Task<Result<void>> StoredWriter::finish() {
 // --- In the background ---
 
 Task<void> StoredWriter::keep_looking() {
-  const Task<void> asking = hold_.keep_term([this] { return log_.check_unclaimed(epoch_); });
-  const Error fenced = co_await hold_.keep_looking();
+  const LookingHold::Look check_unclaimed = [this] { return log_.check_unclaimed(epoch_); };
+  const Error fenced = co_await hold_.keep_looking(check_unclaimed);
   end_reign(fenced);
 }
 

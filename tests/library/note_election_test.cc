@@ -9,6 +9,7 @@
 #include "journal/heartbeats/heartbeat_board.h"
 #include "journal/heartbeats/heartbeat_object.h"
 #include "journal/kinds/replica_survey.h"
+#include "journal/stored/stored_layout.h"
 #include "store/store_address.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/accidents.h"
@@ -363,8 +364,18 @@ TEST_F(NotesInStore, R159_a_term_lasts_without_the_lease_while_the_next_epoch_is
   EXPECT_LT(all_.until([&] { return all_.holds(0); }), 2 * kNoteLease);
   EXPECT_EQ(all_[0].core().reign(), term);
 
-  fail_calls([](const SimStoreCall&) { return true; });
-  EXPECT_LT(all_.until([&] { return !all_[0].core().reign(); }), 2 * kNoteLease);
+  is_frozen = true;
+  const auto lasted = all_.until([&] { return all_[0].core().reign() != term; }, 40 * kNoteLease);
+  EXPECT_GE(lasted, 30 * kNoteLease);
+  EXPECT_LE(lasted, 33 * kNoteLease);
+}
+
+TEST_F(NotesInStore, R159_a_term_ends_when_the_store_refuses_to_read_its_claim) {
+  const std::optional<Epoch> term = all_[0].core().reign();
+  const std::string claim = claim_object(term.value());
+  fail_calls([&](const SimStoreCall& call) { return call.name == claim; });
+  EXPECT_LT(all_.until([&] { return all_[0].core().reign() != term; }), 3 * kNoteLease);
+  EXPECT_LT(all_.until([&] { return all_.holds(0) || all_.holds(1); }), 3 * kNoteLease);
 }
 
 TEST_F(NotesInStore, S17_the_count_begins_again_after_an_outage) {
