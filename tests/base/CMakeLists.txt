@@ -38,6 +38,7 @@ varve_test(base
     sim_trace_test.cc
     sim_world_test.cc
     socket_stream_test.cc
+    text_comparison_test.cc
     task_test.cc
     thread_pool_test.cc
     known_addresses_test.cc
