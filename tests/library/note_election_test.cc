@@ -373,7 +373,10 @@ TEST_F(NotesInStore, R159_a_term_lasts_without_the_lease_while_the_next_epoch_is
 TEST_F(NotesInStore, R159_a_term_ends_when_the_store_refuses_to_read_its_claim) {
   const std::optional<Epoch> term = all_[0].core().reign();
   const std::string claim = claim_object(term.value());
-  fail_calls([&](const SimStoreCall& call) { return call.name == claim; });
+  all_.store().before = [&](const SimStoreCall& call) -> Result<void> {
+    if (call.name != claim) return {};
+    return fail(ErrorCode::kPermission, "this login may not read");
+  };
   EXPECT_LT(all_.until([&] { return all_[0].core().reign() != term; }), 3 * kNoteLease);
   EXPECT_LT(all_.until([&] { return all_.holds(0) || all_.holds(1); }), 3 * kNoteLease);
 }
