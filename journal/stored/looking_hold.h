@@ -49,9 +49,12 @@ class LookingHold {
   Task<Result<void>> look() {
     const std::chrono::nanoseconds sent = clock_.since_boot();
     Result<void> passed = co_await look_();
-    if (passed) grant_until(sent + lease_ / 4);
-    if (passed) passed_at_ = sent;
-    if (!passed && is_final(passed.error())) end();
+    if (passed) {
+      grant_until(sent + lease_ / 4);
+      passed_at_ = sent;
+    } else if (is_final(passed.error())) {
+      end();
+    }
     co_return passed;
   }
 
