@@ -2,7 +2,7 @@
 # hadoop/build ask for these targets.
 varve_library(java_events SOURCES event_queue.cc LINKS varve_base)
 
-find_program(VARVE_JAVAC javac HINTS $ENV{JAVA_HOME}/bin)
+find_program(VARVE_JAVAC javac HINTS ENV JAVA_HOME PATH_SUFFIXES bin)
 if(VARVE_JAVAC)
   file(REAL_PATH ${VARVE_JAVAC} javac)
   cmake_path(GET javac PARENT_PATH jdk_programs)
