@@ -9,6 +9,7 @@
 
 #include "base/backoff.h"
 #include "base/result.h"
+#include "journal/member_addresses.h"
 #include "journal/quorum/node_questions.h"
 #include "journal/wire/newest_members.h"
 
@@ -116,6 +117,11 @@ Task<Error> ReplicaWatch::ask_until_it_fails(NodeFinding& node, NodeFinding& nex
     node = next;
     take_news();
     co_await seams_.clock.after(ask_interval());
+    // Only a new connection follows a corrected name (R162). The finding stays meanwhile.
+    if (is_another_node(next.state->configuration.bytes, next.address, next.state->disk)) {
+      connection = co_await connect_to_node(seams_, journal_, next, kAnswerPatience);
+      if (!connection) co_return connection.error();
+    }
   }
 }
 

@@ -209,6 +209,19 @@ TEST_F(PortRules, R162_a_client_leaves_a_replica_to_which_the_leaders_name_has_l
   EXPECT_TRUE(client.results[0]);
 }
 
+TEST_F(PortRules, R162_a_new_client_leaves_the_one_node_to_which_all_names_have_led) {
+  network().lead_astray("n2:8485", "n1:8485");
+  network().lead_astray("n3:8485", "n1:8485");
+  SimClient client(world().machine("rm4"), cluster_.url());
+  client.submit("a");
+  world().run_for(1s);
+  ASSERT_TRUE(client.results.empty());
+  network().heal_all(SimHeal::kDeliver);
+  world().run_for(5s);
+  ASSERT_EQ(client.results.size(), 1U);
+  EXPECT_TRUE(client.results[0]);
+}
+
 TEST_F(PortRules, a_failover_makes_no_replica_unready) {
   world().machine("rm1").suspend();
   for (int step = 0; step < 100; ++step) {
