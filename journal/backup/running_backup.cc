@@ -285,6 +285,9 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
     }
     co_return fail(copied ? *shortfall_ : copied.error());
   }
+  // All images may be of transactions that no leader has confirmed.
+  if (shortfall_ && ended_with(copied, ErrorCode::kNotFound))
+    co_return fail(copied.error().within(shortfall_->text()));
   if (copied) copied = co_await backup_.write_note(began_us);
   if (copied) {
     CHECK(!backup_.is_damaged() && backup_.end() >= source_->end().txid, source_->end().txid.value);

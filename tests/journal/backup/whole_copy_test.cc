@@ -614,6 +614,21 @@ TEST(UnconfirmedTail, is_not_copied_from_a_shared_directory_with_a_later_epoch) 
   site.expect_whole_backups();
 }
 
+// The only images may be of unconfirmed transactions.
+TEST(UnconfirmedTail, is_named_when_no_image_fits_the_confirmed_log) {
+  TailSite site("shared");
+  site.writer->roll();
+  ASSERT_THAT(site.world.wait(site.commit()), Works());
+  site.world.run_for(std::chrono::seconds(2));
+  ASSERT_THAT(site.world.wait(site.journal->purge(site.acknowledged)), Works());
+  ASSERT_THAT(site.world.wait(site.commit()), Works());
+  site.crash();
+  ASSERT_THAT(site.fence(false), Succeeds());
+  const testing::Printed printed = site.back_up();
+  EXPECT_THAT(printed, FailsWith("needs an image"));
+  EXPECT_THAT(printed, FailsWith("varve journal fence --commit"));
+}
+
 TEST(UnconfirmedTail, on_one_of_two_nodes_needs_the_third) {
   TailSite site;
   site.world.run_for(std::chrono::seconds(1));
