@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "journal/quorum/arbiter.h"
 #include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/health.h"
 #include "tests/simulation/simulate/image_trials.h"
@@ -102,7 +103,9 @@ void silence_a_store(Stage& stage, const std::string& address) {
     stage.say(fmt::format("the server of {} that {} uses is silent", address, victim->name()));
     store.faults.silent_server = store.server_of(victim->machine().clock());
   }
-  stage.until_healed([&store] { store.faults.silent_server.reset(); }, store.timeout());
+  // A replica notices a dead connection to the arbiter only at its next poll (R64).
+  const Time unused = address == stage.site->arbiter() ? Time(kBallotLook) : Time(0);
+  stage.until_healed([&store] { store.faults.silent_server.reset(); }, unused + store.timeout());
 }
 
 // A resolver waits 5 s for each server that is silent.
