@@ -40,8 +40,7 @@ struct ClientId {
 //   the same, other bytes    kOutOfOrder: the number belongs to another transaction
 //   an older one             kExpired: it took effect, and nobody knows the answer any more
 //   a later one              kOutOfOrder: one before it did not get into the log. The text names
-//   the
-//                            next number.
+//                            the next number.
 //   of a forgotten client    kExpired: nobody knows whether it took effect
 struct SubmissionId {
   ClientId client;

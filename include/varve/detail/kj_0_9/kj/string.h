@@ -1,6 +1,6 @@
 // With Cap'n Proto 0.9, as Debian 12 has it, Varve's targets put this header before KJ's own.
 //
-// KJ expects the compiler to derive `text == pointer` from the member for `pointer == text`. A
+// KJ expects the compiler to derive `pointer == text` from the member for `text == pointer`. A
 // compiler must not do that for a class that declares operator!= too (P2468), so g++ 13 and later
 // refuse even <capnp/blob.h>. A schema's generated source includes none of Varve's headers, so only
 // the include path can add the operators.
