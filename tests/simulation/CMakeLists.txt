@@ -121,7 +121,7 @@ if(TARGET varve)
   if(VARVE_SANITIZE)
     varve_seeds(long rotating_seeds simulate --rotate ${many})
   else()
-    varve_rotating_seeds(simulate 2000 --require-pairs)
+    varve_rotating_seeds(simulate 2000 --pursue-pairs --require-pairs)
     varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
     varve_seeds(quick a_leader_comes_before_a_skip_has_ended simulate --seed 208502921)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop

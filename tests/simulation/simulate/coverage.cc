@@ -142,7 +142,7 @@ Coverage coverage_of(const Counts& counts) {
           ++coverage.impossible;
           impossible[why].push_back(pair);
         } else {
-          ++coverage.holes;
+          coverage.holes.emplace_back(one.name, other.name);
           holes += fmt::format("never met: {}\n", pair);
         }
       }

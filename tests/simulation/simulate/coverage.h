@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace varve::sim {
 
@@ -17,9 +19,11 @@ bool is_pair_key(std::string_view key);
 
 bool exclude_each_other(std::string_view one, std::string_view other);
 
+using PartNames = std::pair<std::string_view, std::string_view>;
+
 struct Coverage {
   std::uint64_t met = 0;
-  std::uint64_t holes = 0;  // pairs that could meet, and have not
+  std::vector<PartNames> holes;  // pairs that could meet, and have not
   std::uint64_t impossible = 0;
   std::string text;  // the holes, and the impossible pairs by their reasons
 };

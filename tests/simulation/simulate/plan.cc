@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "base/result.h"
@@ -78,6 +79,14 @@ Result<Plan> Plan::draw(std::uint64_t seed, const std::vector<std::string>& sett
   plan.make_room_for(*plan.aim_.fault);
   for (const std::string& setting : settings) TRY(plan.set(setting));
   return plan;
+}
+
+bool Plan::brings_about(std::string_view part) const {
+  const auto feature = std::ranges::find(features(), part, &Feature::name);
+  if (feature != features().end())
+    return is_on(part) && (journal_->traits & feature->needs) == feature->needs;
+  return part == journal_->name || part == aim_.action->name || part == aim_.fault->name ||
+         part == first_trial_->name;
 }
 
 void Plan::make_room_for(const Event& aimed) {

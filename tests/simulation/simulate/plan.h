@@ -33,6 +33,8 @@ class Plan {
   // It follows the aim. All trials that fit the kind of journal are as likely.
   const Event& first_trial() const { return *first_trial_; }
   bool is_on(std::string_view part) const { return on_.contains(part); }
+  // The part is the kind of journal, a feature that is on, in the aim, or the first trial.
+  bool brings_about(std::string_view part) const;
   std::string text() const;
 
  private:
