@@ -48,9 +48,10 @@ SubmitQueue::SubmitQueue(SubmitQueueOptions options, std::function<void()> wake)
 // Memory for half more than what the last frame took: small frames stay cheap, large ones are
 // reached in a few steps.
 FrameBuilder SubmitQueue::new_builder(std::uint64_t transaction_bytes) const {
+  // Not std::clamp(), because the option may be below kBuilderBytesMin.
   const std::uint64_t wanted =
-      std::clamp(last_taken_bytes_ + last_taken_bytes_ / 2, kBuilderBytesMin,
-                 options_.frame_bytes_max - sizeof(FrameHeader));
+      std::min(std::max(last_taken_bytes_ + last_taken_bytes_ / 2, kBuilderBytesMin),
+               options_.frame_bytes_max - sizeof(FrameHeader));
   return FrameBuilder(*buffers_, std::max(wanted, transaction_space(transaction_bytes)));
 }
 
