@@ -104,7 +104,9 @@ bool RecordTable::change(KeySpan key, const RecordChange& change) {
   begin_change();
   const TreePlace place = find(key);
   if (!place.is_found && !is_value_) return false;
-  const Replaced replaced{KeyCopy(key), place};  // the function may assign to the key
+  const Replaced replaced{KeyCopy(key), place, replaced_};  // the function may assign to the key
+  replaced_ = &replaced;
+  KJ_DEFER(replaced_ = replaced.outer);
   RecordDraft draft(place.is_found ? record_at(place.leaf, place.index) : Bytes(), root_words_);
   put_draft(draft, &change, &replaced);
   return true;
@@ -147,8 +149,10 @@ void RecordTable::put_record(Bytes canonical, const Replaced* replaced,
   const bool stays = replaced != nullptr && compare_keys(replaced->key.parts(), key.parts()) == 0;
   const bool moves = replaced != nullptr && !stays;
   const TreePlace place = stays && !nested ? replaced->place : find(key.parts());
-  if (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
-                 (moves && was_put_since(*nested, find(replaced->key.parts())))))
+  // An outer move may erase its old key, so that move could not tell an inner move from an erase.
+  if ((moves && replaced->is_within_own_change()) ||
+      (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
+                  (moves && was_put_since(*nested, find(replaced->key.parts()))))))
     refuse_misuse(
         "a record was changed within the function of its own change(), which would lose the inner "
         "change: call the second change() after the first has returned");
@@ -157,6 +161,12 @@ void RecordTable::put_record(Bytes canonical, const Replaced* replaced,
         "change() would move a record onto another record: to replace that record, erase it first");
   store(place, key.parts(), record, read);
   if (moves) erase(replaced->key.parts());  // last, because store() may throw
+}
+
+bool RecordTable::Replaced::is_within_own_change() const {
+  for (const Replaced* other = outer; other != nullptr; other = other->outer)
+    if (compare_keys(other->key.parts(), key.parts()) == 0) return true;
+  return false;
 }
 
 bool RecordTable::was_put_since(std::size_t first, const TreePlace& place) const {

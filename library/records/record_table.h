@@ -94,6 +94,9 @@ class RecordTable final {
   struct Replaced {
     KeyCopy key;
     TreePlace place;
+    const Replaced* outer;  // of the change() whose function has called this change()
+
+    bool is_within_own_change() const;
   };
 
   // What the first clear() of a transaction has replaced.
@@ -156,6 +159,7 @@ class RecordTable final {
   std::uint64_t record_bytes_ = 0;
   std::uint64_t kept_bytes_ = 0;            // of the earlier copies that keys point into
   std::size_t open_drafts_ = 0;             // the functions of put() and change() that run now
+  const Replaced* replaced_ = nullptr;      // by the innermost change() that runs now
   std::vector<const void*> put_meanwhile_;  // the cells that those functions have written
   std::uint64_t cleared_bytes_ = 0;         // since the last freeze
   std::vector<FrozenTree> old_trees_;       // until apply() returns

@@ -244,6 +244,19 @@ TEST_F(MapSlips, R151_a_change_within_its_own_change_throws) {
   EXPECT_THROW(value_.change([&](Item::Builder) { value_.change(add_one); }), std::logic_error);
 }
 
+TEST_F(MapSlips, R151_a_move_within_its_own_move_throws) {
+  fill(3);
+  const auto move = [&] { items_.change(1, [](Item::Builder one) { one.setId(50); }); };
+  const auto move_within_another = [&] { items_.change(2, [&](Item::Builder) { move(); }); };
+  EXPECT_THROW(items_.change(1, [&](Item::Builder one) { move(), one.setId(9); }),
+               std::logic_error);
+  EXPECT_THROW(items_.change(1, [&](Item::Builder one) { move_within_another(), one.setId(9); }),
+               std::logic_error);
+  EXPECT_THAT(ids_of(items_), ElementsAre(0, 1, 2));
+  move_within_another();
+  EXPECT_THAT(ids_of(items_), ElementsAre(0, 2, 50));
+}
+
 TEST_F(MapSlips, R151_an_inner_change_of_another_record_stays) {
   fill(3);
   items_.change(1, [&](Item::Builder) { items_.change(2, add_one), items_.change(2, add_one); });
