@@ -19,6 +19,8 @@ enum class DescriptorShare : std::uint8_t { kEmbeddedNode = 1, kMainListener = 6
 std::uint32_t connections_that_fit(std::uint32_t wanted, DescriptorShare share, const LogSink& log);
 // How many connections of one listener may wait for the end of their handshake: 64 to 4,096.
 std::uint32_t handshakes_that_fit();
+// How many calls to one store may be in progress: 32 to 256. It first raises the soft limit.
+std::uint32_t store_calls_that_fit();
 // Raises the soft limit by `count`, as far as the hard limit permits.
 void allow_more_descriptors(std::uint32_t count);
 

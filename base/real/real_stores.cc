@@ -6,6 +6,7 @@
 #include <map>
 #include <mutex>
 
+#include "base/real/descriptors.h"
 #include "base/real/thread_pool.h"
 #include "base/result.h"
 #include "base/signal.h"
@@ -13,10 +14,6 @@
 
 namespace varve {
 namespace {
-
-// A call to a frozen server keeps its thread for minutes, although its caller has given up. The
-// calls that the store still answers must not queue behind such calls.
-constexpr unsigned kStoreThreadsMax = 256;
 
 // Takes the news of a watch to the loop. A store may keep its watches for longer than the loop
 // runs.
@@ -31,7 +28,9 @@ class ThreadedStore final : public AsyncStore {
   ThreadedStore(LoopMailbox& mailbox, Clock& clock, std::string address)
       : clock_(clock),
         address_(std::move(address)),
-        pool_(mailbox, {.name = "varve-store-", .threads_max = kStoreThreadsMax}) {
+        // A call to a frozen server keeps its thread for minutes, although its caller has given up.
+        // The calls that the store still answers must not queue behind such calls.
+        pool_(mailbox, {.name = "varve-store-", .threads_max = store_calls_that_fit()}) {
     bell_->mailbox = &mailbox;
     bell_->signal = &woken_;
   }
