@@ -54,6 +54,9 @@ class HeadRules {
     if (name == "transfer-encoding" &&
         (std::exchange(has_coding_, true) || is_old_ || lower_case(value) != "chunked"))
       return "Transfer-Encoding: expected chunked, once, and HTTP/1.1";
+    // KJ drops an empty header, and the request would lose the protection that it asks for.
+    if (value.empty() && (name == "idempotency-key" || name.starts_with("varve-")))
+      return "expected a value in Idempotency-Key, and in each header that begins with Varve-";
     return std::nullopt;
   }
 

@@ -46,6 +46,7 @@ Result<void> take_parameter(std::string_view name, std::string_view value, ApiRe
 // Each certificate has its own clients, so no peer can use up the numbers of another one. A request
 // does not say how old its client is, so number 1 of a forgotten client counts as a new one.
 Result<SubmissionId> id_in(const ApiInput& input) {
+  if (input.key) return bad_field("Idempotency-Key", "either this header, or a client's number");
   if (!input.client || input.client->empty() || input.client->size() > kApiClientBytesMax)
     return bad_field("Varve-Client", fmt::format("1 to {} characters", kApiClientBytesMax));
   const std::uint64_t number =

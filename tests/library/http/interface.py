@@ -144,6 +144,14 @@ class WithSchema(ClusterTest):
             self.ok(self.link("bob").ask("submit", job("bob"), key))
             self.refused(self.link().ask("submit", job(), key + "k" * 255), 400, "Idempotency-Key")
 
+    def test_a_header_that_cannot_protect_a_write_is_refused(self):
+        with self.new_jobs(0):
+            for name in ("Idempotency-Key", "Varve-Client", "Varve-Number", "Varve-Journal",
+                         "varve-lineage"):
+                self.refused(self.link().ask("submit", job(), f"{name}: "), 400, "expected a value")
+            both = ("Idempotency-Key: 1", *numbered(str(uuid.uuid4()), 1))
+            self.refused(self.link().ask("submit", job(), *both), 400, "Idempotency-Key")
+
     def test_each_certificate_has_its_own_numbers(self):
         with self.new_jobs(2):
             for name in ("ann", "bob"):
