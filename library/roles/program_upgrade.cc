@@ -66,6 +66,10 @@ Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
   if (level >= kChecksumLevel) CO_TRY(co_await log_.begin_new_rules());
   queue_.keeps_names = !program_.facts().has_old_rules();
   level_ = std::max(level, program_.facts().has_old_rules() ? kBaseLevel : kChecksumLevel);
+  if (program_.facts().has_old_rules())
+    seams_.log(LogLevel::kWarning,
+               "the log is below feature version 6, so it has no checksums, and the maps keep the "
+               "results of 0.8.0: when you need no rollback, run `varve ha finalize-upgrade`");
   queue_.set_gate(program_.gate());
   if (!program_.has_transactions() && program_.version() < program_.versions().newest)
     CO_TRY(co_await begin_new_log());

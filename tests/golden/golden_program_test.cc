@@ -1,9 +1,11 @@
 // Files of a user's program with versions, numbered transactions and notes of apply().
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -213,6 +215,20 @@ TEST_F(GoldenProgram, R151_the_new_rules_begin_when_the_upgrade_is_finalized) {
   EXPECT_EQ(text_after("wide_key"), "1=-29 2=25 3=160 ");
   EXPECT_EQ(text_after("loop"), "1=-19 2=35 3=160 ");
   EXPECT_EQ(text_after("has_more"), "");
+}
+
+TEST_F(GoldenProgram, each_term_asks_to_finalize_while_the_old_rules_hold) {
+  copy("b2a65316/turned_page");
+  std::atomic<int> requests = 0;
+  options_.log = [&requests](LogLevel /*level*/, std::string_view line) {
+    if (line.contains("run `varve ha finalize-upgrade`")) ++requests;
+  };
+  for (int start = 0; start < 2; ++start) {
+    old_rules::Items state;
+    const auto engine = Engine::open(options_, state).value();
+    EXPECT_EQ(requests, 1);
+    EXPECT_TRUE(engine->finalize_upgrade());
+  }
 }
 
 TEST_F(GoldenProgram, level_6_has_names_checksums_keys_and_a_skip) {
