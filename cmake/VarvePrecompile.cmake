@@ -36,13 +36,14 @@ function(varve_precompile folder)
   endforeach()
 endfunction()
 
+# No header may have a path: the compiler's cache would then serve only this clone.
 set(headers
   <algorithm> <array> <atomic> <chrono> <compare> <condition_variable> <coroutine> <cstring> <deque>
   <functional> <future> <iterator> <map> <memory> <mutex> <optional> <ranges> <set> <span> <string>
   <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>
   <capnp/message.h> <capnp/serialize.h>
   <kj/async-io.h> <kj/async.h> <kj/debug.h> <kj/exception.h> <kj/memory.h> <kj/vector.h>
-  <fmt/format.h> <fmt/ranges.h> ${PROJECT_SOURCE_DIR}/include/varve/detail/expected.h)
+  <fmt/format.h> <fmt/ranges.h> <varve/detail/expected.h>)
 varve_precompiled_headers(varve_precompiled LINKS PkgConfig::varve_capnp fmt::fmt tl::expected
                           HEADERS ${headers})
 if((VARVE_SANITIZE OR VARVE_QUICK) AND VARVE_BUILD_TOOLS)

@@ -7,8 +7,12 @@ set(VARVE_TEST_OPTIONS -O0 CACHE STRING "Compiler options for the code of tests"
 
 find_program(VARVE_CCACHE ccache)
 if(VARVE_CCACHE AND PROJECT_IS_TOP_LEVEL)
+  # ccache guesses the compiler from its file's name, and shares precompiled headers only for GCC.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(compiler_type CCACHE_COMPILERTYPE=gcc)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    ${CMAKE_COMMAND} -E env ${compiler_type} CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros ${VARVE_CCACHE})
 endif()
 # The tests are some thirty large programs, and mold links them several times as fast as ld.
