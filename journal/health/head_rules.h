@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/text_parts.h"
 
@@ -20,11 +21,10 @@ class HeadRules {
   using Fault = std::optional<std::string_view>;
 
   // `head` has no empty line.
-  static Fault fault_of_head(std::string_view head) {
-    HeadRules rules;
+  Fault take_head(std::string_view head) {
     while (!head.empty()) {
       const std::string_view line = head.substr(0, head.find('\n'));
-      if (const Fault fault = rules.take_line(line)) return fault;
+      if (const Fault fault = take_line(line)) return fault;
       head.remove_prefix(std::min(head.size(), line.size() + 1));
     }
     return std::nullopt;
@@ -45,6 +45,7 @@ class HeadRules {
     if (const Fault fault = fault_of_field(line)) return fault;
     const std::string name = lower_case(line.substr(0, line.find(':')));
     const std::string_view value = trimmed(line.substr(name.size() + 1));
+    if (value.empty()) empty_fields_.push_back(name);
     if (name == "host" &&
         (std::exchange(has_host_, true) || !has_only(value, "-._~%!$&'()*+,;=:[]")))
       return "Host: expected one host";
@@ -54,10 +55,12 @@ class HeadRules {
     if (name == "transfer-encoding" &&
         (std::exchange(has_coding_, true) || is_old_ || lower_case(value) != "chunked"))
       return "Transfer-Encoding: expected chunked, once, and HTTP/1.1";
-    // KJ drops an empty header, and the request would lose the protection that it asks for.
-    if (value.empty() && (name == "idempotency-key" || name.starts_with("varve-")))
-      return "expected a value in Idempotency-Key, and in each header that begins with Varve-";
     return std::nullopt;
+  }
+
+  // KJ's parser drops a header without a value. `name` is in lower case.
+  bool has_empty_field(std::string_view name) const {
+    return std::ranges::count(empty_fields_, name) > 0;
   }
 
  private:
@@ -99,6 +102,7 @@ class HeadRules {
   bool is_old_ = false;
   bool has_host_ = false;
   bool has_coding_ = false;
+  std::vector<std::string> empty_fields_;
 };
 
 }  // namespace varve

@@ -84,8 +84,8 @@ void take_target(std::string_view target, HttpHead& head) {
 Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   static const auto& names = *new HttpHeaderNames();  // a Service may outlive main()
   const std::string_view all(text.begin(), text.size());
-  if (const auto fault = HeadRules::fault_of_head(all))
-    return bad_message(fmt::format("head: {}", *fault));
+  HeadRules rules;
+  if (const auto fault = rules.take_head(all)) return bad_message(fmt::format("head: {}", *fault));
   const bool is_old = trimmed(all.substr(0, all.find('\n'))).ends_with("HTTP/1.0");
   kj::HttpHeaders headers(*names.table);
   auto parsed = headers.tryParseRequest(text);
@@ -96,15 +96,19 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
     KJ_IF_MAYBE (value, headers.get(id)) return std::string(trimmed(view(*value)));
     return std::nullopt;
   };
+  // An empty value must be refused, or the request would lose the protection that it asks for.
+  const auto guard = [&](kj::HttpHeaderId id, std::string_view name) {
+    return rules.has_empty_field(name) ? std::optional<std::string>("") : field(id);
+  };
   HttpHead head;
   head.method = parsed.get<kj::HttpHeaders::Request>().method;
   take_target(view(parsed.get<kj::HttpHeaders::Request>().url), head);
   head.host = field(kj::HttpHeaderId::HOST);
-  head.client = field(names.client);
-  head.number = field(names.number);
-  head.idempotency_key = field(names.key);
-  head.journal = field(names.journal);
-  head.lineage = field(names.lineage);
+  head.client = guard(names.client, "varve-client");
+  head.number = guard(names.number, "varve-number");
+  head.idempotency_key = guard(names.key, "idempotency-key");
+  head.journal = guard(names.journal, "varve-journal");
+  head.lineage = guard(names.lineage, "varve-lineage");
   head.has_origin = field(names.origin).has_value();
   head.is_compressed = field(names.encoding).value_or("identity") != "identity";
   head.awaits_continue = !is_old && field(names.expect);

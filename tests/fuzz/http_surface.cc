@@ -24,8 +24,8 @@ bool run_http(Bytes input) {
     return ApiCodec::of({schema, schema, {}}).value();
   }();
   std::string_view rest = as_text(input);
-  HeadRules::fault_of_head(rest);
-  HeadRules::fault_of_head("GET / HTTP/1.1\n" + std::string(rest));
+  HeadRules().take_head(rest);
+  HeadRules().take_head("GET / HTTP/1.1\n" + std::string(rest));
   const auto next_line = [&rest] {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(rest.size(), line.size() + 1));

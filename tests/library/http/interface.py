@@ -146,9 +146,9 @@ class WithSchema(ClusterTest):
 
     def test_a_header_that_cannot_protect_a_write_is_refused(self):
         with self.new_jobs(0):
-            for name in ("Idempotency-Key", "Varve-Client", "Varve-Number", "Varve-Journal",
-                         "varve-lineage"):
-                self.refused(self.link().ask("submit", job(), f"{name}: "), 400, "expected a value")
+            for name in ("Idempotency-Key", "Varve-Client", "Varve-Journal", "Varve-Lineage"):
+                self.refused(self.link().ask("submit", job(), f"{name.upper()}: "), 400, name)
+            self.refused(self.link().ask("submit", job(), "Varve-Number:"), 400, "Varve-Client")
             both = ("Idempotency-Key: 1", *numbered(str(uuid.uuid4()), 1))
             self.refused(self.link().ask("submit", job(), *both), 400, "Idempotency-Key")
 
