@@ -26,7 +26,8 @@ TEST(UsableResources, one_core_of_the_affinity_counts_and_not_those_of_the_machi
 // A process cannot raise its hard limit again.
 [[noreturn]] void exit_with_store_calls(rlim_t hard_limit) {
   const rlimit limit{1024, hard_limit};
-  std::_Exit(::setrlimit(RLIMIT_NOFILE, &limit) == 0 ? static_cast<int>(store_calls_that_fit()) : 0);
+  if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) std::abort();
+  std::_Exit(static_cast<int>(store_calls_that_fit()));
 }
 
 TEST(UsableResources, hung_calls_to_a_store_cannot_take_all_descriptors) {
