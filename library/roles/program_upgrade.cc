@@ -66,8 +66,8 @@ Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
   if (level >= kChecksumLevel) CO_TRY(co_await log_.begin_new_rules());
   queue_.keeps_names = !program_.facts().has_old_rules();
   level_ = std::max(level, program_.facts().has_old_rules() ? kBaseLevel : kChecksumLevel);
-  if (program_.facts().has_old_rules())
-    seams_.log(LogLevel::kWarning,
+  if (program_.facts().has_old_rules())  // no warning, because each rolling upgrade passes here
+    seams_.log(LogLevel::kInfo,
                "the log is below feature version 6, so it has no checksums, and the maps keep the "
                "results of 0.8.0: when you need no rollback, run `varve ha finalize-upgrade`");
   queue_.set_gate(program_.gate());
