@@ -69,8 +69,9 @@ class RecordMap final : public Records<Record, key_of> {
 
   // Changes the record with this key; when its key changes, it moves. False when there is none.
   // change(Record::Builder) works on a copy, which then replaces the record. So it throws
-  // std::logic_error when `change` has changed or erased that record through the map. It also
-  // throws when another record has the new key: to replace that record, erase it first.
+  // std::logic_error when `change` has changed or erased that record through the map; only a move
+  // may erase its old key. It also throws when another record has the new key: to replace that
+  // record, erase it first.
   template <detail::NoWholeNumber = Key>
   bool change(const Key& key, const detail::ChangeOf<Record>& change) {
     return map_.change(detail::parts_of_key(key), change);

@@ -149,10 +149,7 @@ void RecordTable::put_record(Bytes canonical, const Replaced* replaced,
   const bool stays = replaced != nullptr && compare_keys(replaced->key.parts(), key.parts()) == 0;
   const bool moves = replaced != nullptr && !stays;
   const TreePlace place = stays && !nested ? replaced->place : find(key.parts());
-  // An outer move may erase its old key, so that move could not tell an inner move from an erase.
-  if ((moves && replaced->is_within_own_change()) ||
-      (nested && (was_put_since(*nested, place) || (stays && !place.is_found) ||
-                  (moves && was_put_since(*nested, find(replaced->key.parts()))))))
+  if (loses_inner_change(place, replaced, moves, nested))
     refuse_misuse(
         "a record was changed within the function of its own change(), which would lose the inner "
         "change: call the second change() after the first has returned");
@@ -161,6 +158,16 @@ void RecordTable::put_record(Bytes canonical, const Replaced* replaced,
         "change() would move a record onto another record: to replace that record, erase it first");
   store(place, key.parts(), record, read);
   if (moves) erase(replaced->key.parts());  // last, because store() may throw
+}
+
+bool RecordTable::loses_inner_change(const TreePlace& place, const Replaced* replaced, bool moves,
+                                     std::optional<std::size_t> nested) const {
+  // An outer move may erase its old key, so that move could not tell an inner move from an erase.
+  if (moves && replaced->is_within_own_change()) return true;
+  if (!nested) return false;
+  if (was_put_since(*nested, place)) return true;
+  if (moves) return was_put_since(*nested, find(replaced->key.parts()));
+  return replaced != nullptr && !place.is_found;  // the function has erased the record
 }
 
 bool RecordTable::Replaced::is_within_own_change() const {

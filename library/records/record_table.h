@@ -123,6 +123,8 @@ class RecordTable final {
   void prepare_change(KeySpan key, const TreePlace& place);
   void freeze_for_loops();
   bool tells_follower() const;
+  bool loses_inner_change(const TreePlace& place, const Replaced* replaced, bool moves,
+                          std::optional<std::size_t> nested) const;
   bool was_put_since(std::size_t first, const TreePlace& place) const;
   void store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read);
   void replace(const TreePlace& place, KeySpan key, Bytes record);
