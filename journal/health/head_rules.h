@@ -58,9 +58,9 @@ class HeadRules {
     return std::nullopt;
   }
 
-  // KJ's parser drops a header without a value. `name` is in lower case.
+  // KJ's parser drops a header without a value.
   bool has_empty_field(std::string_view name) const {
-    return std::ranges::count(empty_fields_, name) > 0;
+    return !empty_fields_.empty() && std::ranges::count(empty_fields_, lower_case(name)) > 0;
   }
 
  private:

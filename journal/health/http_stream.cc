@@ -97,18 +97,18 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
     return std::nullopt;
   };
   // An empty value must be refused, or the request would lose the protection that it asks for.
-  const auto guard = [&](kj::HttpHeaderId id, std::string_view name) {
-    return rules.has_empty_field(name) ? std::optional<std::string>("") : field(id);
+  const auto guard = [&](kj::HttpHeaderId id) {
+    return rules.has_empty_field(view(id.toString())) ? std::optional<std::string>("") : field(id);
   };
   HttpHead head;
   head.method = parsed.get<kj::HttpHeaders::Request>().method;
   take_target(view(parsed.get<kj::HttpHeaders::Request>().url), head);
   head.host = field(kj::HttpHeaderId::HOST);
-  head.client = guard(names.client, "varve-client");
-  head.number = guard(names.number, "varve-number");
-  head.idempotency_key = guard(names.key, "idempotency-key");
-  head.journal = guard(names.journal, "varve-journal");
-  head.lineage = guard(names.lineage, "varve-lineage");
+  head.client = guard(names.client);
+  head.number = guard(names.number);
+  head.idempotency_key = guard(names.key);
+  head.journal = guard(names.journal);
+  head.lineage = guard(names.lineage);
   head.has_origin = field(names.origin).has_value();
   head.is_compressed = field(names.encoding).value_or("identity") != "identity";
   head.awaits_continue = !is_old && field(names.expect);
