@@ -23,9 +23,10 @@ from cluster import setting
 from faults import in_new_cluster, isolate, parser_of_programs
 from varve import Client
 
+IS_JAVA = "--java" in sys.argv
 DEATHS_PER_FAULT = 5
 LEASE_S, HEARTBEAT_S, POSTPONED_S = 10, 2, 0
-if "--java" in sys.argv:  # 2,000 workers in Python need most of a small machine
+if IS_JAVA:  # 2,000 workers in Python need most of a small machine
     # Their handshakes overload the hosts, so the manual lets a lease end two minutes late.
     LEASE_S, HEARTBEAT_S, POSTPONED_S = 30, 8, 120
 ELECTION_TIMEOUT_S = 2  # the default
@@ -35,13 +36,9 @@ NO_CHANGE = {"finish": {"worker": PROBE}}
 
 
 class Managers(wards.Ward):
-    def __init__(self, arguments, *more):
-        super().__init__(arguments, *more)
-        self.survivors, self.is_java = arguments.workers, arguments.java
-
     def replica_command(self, host):
         java = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-cp", self.program, "Manager"]
-        return [*(java if self.is_java else [self.program]), host.replica_config]
+        return [*(java if IS_JAVA else [self.program]), host.replica_config]
 
     def start(self):
         self.varve("cluster client", "--write", PROBE)
@@ -137,7 +134,7 @@ def all_hosts_stop(ward, _host):
 
 FAULTS = [leader_is_killed, leader_is_frozen, injections.host_is_cut_off, injections.disk_hangs,
           all_hosts_stop]
-if "--java" in sys.argv:
+if IS_JAVA:
     FAULTS = [leader_is_killed, leader_is_frozen, all_hosts_stop]
 
 
@@ -171,8 +168,8 @@ def check_times(log, victims, fault_at):
            f"too late: {delays}")
 
 
-def try_faults(ward, failures):
-    numbers = range(ward.survivors + DEATHS_PER_FAULT * len(FAULTS))
+def try_faults(ward, failures, survivors):
+    numbers = range(survivors + DEATHS_PER_FAULT * len(FAULTS))
     ward.varve("cluster client", "--write", *(f"worker{i}" for i in numbers))
     for host in ward.hosts:
         host.make_disk()
@@ -216,7 +213,8 @@ def main():
     arguments = parser.parse_args()
     isolate(arguments.inside)
     failures = Failures()
-    in_new_cluster(arguments, "workers", False, failures, try_faults, failures, kind=Managers)
+    in_new_cluster(arguments, "workers", False, failures, try_faults, failures, arguments.workers,
+                   kind=Managers)
     failures.print()
     return 1 if failures.found else 0
 
