@@ -39,8 +39,8 @@ def quoted_in(step: str, pattern: str) -> str:
     return str(found)
 
 
-def expect_no_alert(alerts: str = "ALERTS") -> None:
-    """The present metrics of all hosts stay the same for an hour."""
+def expect_alerts(alerts: str = "ALERTS", **counts: int) -> None:
+    """Exactly these alerts fire, when the present metrics of all hosts stay for an hour."""
     series = []
     for host in HOSTS:
         for sample in formats.metrics(page_of(host, "/metrics")):
@@ -48,7 +48,9 @@ def expect_no_alert(alerts: str = "ALERTS") -> None:
             names = ",".join(f'{key}="{value}"' for key, value in labels.items())
             series.append({"series": f"{sample['name']}{{{names}}}",
                            "values": f"{sample['value']:f}+0x60"})
-    firing = {"expr": f"count by (alertname, journal) ({alerts})", "eval_time": "60m"}
+    firing = {"expr": f"count by (alertname, journal) ({alerts})", "eval_time": "60m",
+              "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": count}
+                              for name, count in counts.items()]}
     Path("alerts.json").write_text(json.dumps({"rule_files": [str(RULES)], "tests": [
         {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
     done = subprocess.run([str(PROMTOOL), "test", "rules", "alerts.json"], text=True,
@@ -103,7 +105,7 @@ class SameNodes(Stage):
         self.start(host)
         eventually(page_of, host, "/readyz")
 
-    def test_no_write_after_the_first_step_is_lost_and_no_alert_fires(self) -> None:
+    def test_no_write_after_the_first_step_is_lost_and_no_alert_stays(self) -> None:
         if not PROMTOOL:
             self.skipTest("there is no promtool: scripts/setup --long installs it")
         self.init()
@@ -130,8 +132,9 @@ class SameNodes(Stage):
         refusal = self.varve("submit", *profile_of("anna"), "--timeout", 5,
                              {"put": {"key": "late", "value": "v"}}, status=1)
         self.assertIn("is closed", refusal.errors + refusal.text)
-        # The new journal has no leader yet, and its alert is right.
-        eventually(expect_no_alert, 'ALERTS{journal!="main2"}')
+        # The new journal has no leader yet, and its alert is right. So is the alert of each host
+        # that still runs on the closed journal.
+        eventually(lambda: expect_alerts('ALERTS{journal!="main2"}', VarveReplicaNotReady=3))
 
         for host in HOSTS:
             self.change_host(hosts, host)
@@ -142,7 +145,7 @@ class SameNodes(Stage):
         self.leader()
         writer.is_over.set()
         writer.writing.result()
-        eventually(expect_no_alert)
+        eventually(expect_alerts)
         self.varve("backup", *ADMIN, old, "last-of-the-old")
 
         self.run_command_of(remove, old, "--yes")
@@ -150,7 +153,7 @@ class SameNodes(Stage):
             directory = Path(settings_of(file_of(host))["dir"])
             left = (directory / old.rsplit("/", 1)[1]).rglob("*")
             self.assertEqual([path for path in left if path.is_file()], [])
-        eventually(expect_no_alert)
+        eventually(expect_alerts)
         reader = Client.from_profile(CLIENT / "profile.toml", servers, patience_s=PATIENCE_S)
         self.addCleanup(reader.close)
         for key in in_backup + writer.acknowledged[lost_on_purpose:]:
