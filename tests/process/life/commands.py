@@ -83,7 +83,8 @@ class Operator:
     def expect_no_foreign_file(self) -> None:
         # The test's logs and ZooKeeper's files belong to root, and so does root's new cluster.
         # `! -user OWNER` would also match a file that a running node renames meanwhile.
-        found, _ = run("find", ".", "-ignore_readdir_race", "-user", "root", "!", "-name", "*.log",
+        other_user = ["(", "-uid", f"-{OWNER}", "-o", "-uid", f"+{OWNER}", ")"]
+        found, _ = run("find", ".", "-ignore_readdir_race", *other_user, "!", "-name", "*.log",
                        "!", "-path", "./zookeeper*", "!", "-path", "./other*", status=(0, 1))
         run("chown", "-R", f"{OWNER}:{OWNER}", ".", status=(0, 1))  # the next row starts clean
         expect(not found, f"the journal's owner cannot open {found}")
