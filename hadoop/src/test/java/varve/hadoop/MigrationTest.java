@@ -281,7 +281,7 @@ public class MigrationTest {
     Collections.addAll(words, "--classpath", System.getProperty("java.class.path"));
     Collections.addAll(words, options);
     words.add("-D" + YarnConfiguration.RM_ADMIN_ADDRESS + "=127.0.0.1:0");
-    // Hadoop 3.3 does not start on each Java, so the tool gets the Java of this test.
+    // Hadoop 3.3 does not start on Java 25, so the tool gets the Java of this test.
     return Shell.execCommand(
         Collections.singletonMap("JAVA_HOME", System.getProperty("java.home")),
         words.toArray(new String[0]));
