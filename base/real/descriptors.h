@@ -2,7 +2,8 @@
 //
 // The first 1,024 are for files and for the program. Of the rest, clients may take six eighths, the
 // connections of an embedded node one eighth, and the handshakes of three listeners one eighth. A
-// replica's two ports share the clients' part by need. A store's calls take the node's eighth.
+// replica's two ports share the clients' part by need. The calls to each store may take a further
+// eighth.
 #pragma once
 
 #include <cstdint>
