@@ -24,6 +24,15 @@ kj::AutoCloseFd open_eventfd() {
   return kj::AutoCloseFd(fd);
 }
 
+// KJ runs the latest evalLast() first, so run_ready() overtakes each earlier evalLast(). Posts or
+// yields can keep the loop from the sleep that would run the overtaken ones. A timer fires behind
+// them all, but costs a system call, so this function waits for a timer once in a stretch.
+void run_overtaken(kj::Timer& timer, kj::WaitScope& scope, kj::TimePoint& last_run) {
+  if (timer.now() - last_run < kReadyStretch) return;
+  last_run = timer.now();
+  behind_ready(timer.atTime(last_run)).wait(scope);
+}
+
 }  // namespace
 
 LoopMailbox::LoopMailbox(kj::UnixEventPort& port, kj::WaitScope& scope,
@@ -130,12 +139,15 @@ bool LoopMailbox::run_ready(kj::ForkedPromise<void>& until) {
 
 void LoopMailbox::run_until(kj::Promise<void> promise) {
   auto forked = promise.fork();
+  kj::TimePoint ran_overtaken = port_.getTimer().now();
   while (true) {
     stay_awake();
     run_posts();
     if (run_ready(forked)) break;
-    if (spin_.spin([this] { return has_posts(); })) continue;
-    if (prepare_to_sleep()) sleep_until(forked.addBranch());
+    if (spin_.spin([this] { return has_posts(); }))
+      run_overtaken(port_.getTimer(), scope_, ran_overtaken);
+    else if (prepare_to_sleep())
+      sleep_until(forked.addBranch());
   }
   leave();
   forked.addBranch().wait(scope_);

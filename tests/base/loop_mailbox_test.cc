@@ -100,6 +100,18 @@ TEST_P(LoopMailboxTest, gives_posts_their_turn_between_yields) {
   second.join();
 }
 
+// A channel sends its messages from evalLast(). A new leader yields until it has read all timers.
+TEST_P(LoopMailboxTest, gives_eval_last_its_turn_between_yields) {
+  bool has_run = false, stop = false;
+  auto last = kj::evalLast([&] { stop = has_run = true; }).eagerlyEvaluate(nullptr);
+  auto give_up = io_.provider->getTimer()
+                     .afterDelay(10 * kj::SECONDS)
+                     .then([&] { stop = true; })
+                     .eagerlyEvaluate(nullptr);
+  mailbox_.run_until(kj::Promise<void>(post_and_spin(mailbox_, stop)));
+  EXPECT_TRUE(has_run);
+}
+
 // Work that is always ready, as with a socket whose sender is fast. It ends after some time, so
 // that the test fails, and does not hang, when the loop runs nothing else.
 class EndlessWork {
