@@ -1,6 +1,7 @@
 // Puts keys into etcd, from one thread over several connections to one member. Or it makes
 // linearizable reads. bench/peers/README.md has the options.
 #include <sys/epoll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <memory>
