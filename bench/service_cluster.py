@@ -34,7 +34,7 @@ def certificates(bench: Any) -> Iterator[str]:
                         f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.pem", *more],
                        cwd=directory, check=True, capture_output=True)
 
-    make("authority")
+    make("authority", "-addext", "keyUsage=critical,keyCertSign")  # Python's ssl requires it
     for name, names in (("member", "DNS:localhost,IP:127.0.0.1"), ("client", "DNS:client")):
         make(name, "-CA", "authority.pem", "-CAkey", "authority.key", "-addext",
              f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE")

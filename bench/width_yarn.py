@@ -34,7 +34,7 @@ def write_store(root: Path, applications: int) -> None:
 
 
 def moves(sheet: Sheet) -> None:
-    hadoop = subprocess.check_output([ROOT / "hadoop/classpath", "3.3.6", "test"], text=True)
+    hadoop = subprocess.check_output([ROOT / "hadoop/classpath", "3.4.3", "test"], text=True)
     options = ("--classpath", f"{ROOT}/build/hadoop/varve-hadoop.jar:{hadoop.strip()}")
     seconds: dict[str, float] = {}
     for name, applications in (("one", 1), ("many", sheet.size(100))):
