@@ -133,9 +133,11 @@ class Leader:
             self.changes(self.bench.seconds)
             return answers - before
 
-        links = [await asyncio.open_connection("127.0.0.1", port, ssl=context)
-                 for _ in range(connections)]
-        waiters = [asyncio.create_task(follow(*link)) for link in links]
+        # Each waiter asks at once. Varve closes a connection whose first request takes 10 s.
+        waiters = []
+        for _ in range(connections):
+            link = await asyncio.open_connection("127.0.0.1", port, ssl=context)
+            waiters.append(asyncio.create_task(follow(*link)))
         # The command `change` needs a watch of its own, which also slows it to a client's pace.
         await asyncio.to_thread(self.clients.order, f"watch 1 1 {self.watched_key} 1")
         figures = await asyncio.to_thread(self.cost, change)

@@ -50,15 +50,6 @@ int main(int argc, char** argv) {
   if (argc < 7) give_up("peer_http CERTIFICATES PATH REQUESTS CONNECTIONS SECONDS PORT...");
   SSL_CTX* context = tls_context(argv[1], "client");
   const std::vector<Post> posts = read_posts(argv[3], argv[2]);
-  const Poller<Poster> poller;
-  std::deque<Poster> posters;
-  for (int i = 0; i < std::atoi(argv[4]); ++i) {
-    const int port = std::atoi(argv[6 + i % (argc - 6)]);
-    poller.add(posters.emplace_back(Poster{TlsSocket::connect_to(context, port)}));
-  }
-  std::puts("connected");
-  std::fflush(stdout);
-
   std::mt19937_64 random;
   const auto send_next = [&](Poster& poster) {
     poster.post = &posts[random() % posts.size()];
@@ -66,13 +57,23 @@ int main(int argc, char** argv) {
     poster.sent = Steady::now();
     poster.socket.send(poster.post->request);
   };
+  const Poller<Poster> poller;
+  std::deque<Poster> posters;
+  for (int i = 0; i < std::atoi(argv[4]); ++i) {
+    const int port = std::atoi(argv[6 + i % (argc - 6)]);
+    poller.add(posters.emplace_back(Poster{TlsSocket::connect_to(context, port)}));
+    // Varve closes a connection whose first request takes 10 s, and all handshakes can take longer.
+    send_next(posters.back());
+  }
+  std::puts("connected");
+  std::fflush(stdout);
+
   ClusterLoad load;
   load.seconds = std::atof(argv[5]);
   const bool is_background = load.seconds == 0;
   const MeasuredTime time(load);
   varve::LatencyHistogram latencies;
   double cpu_before = 0;
-  for (Poster& poster : posters) send_next(poster);
   while (is_background || !time.over(Steady::now()))
     poller.for_each_readable([&](Poster& poster) {
       const std::string& response = poster.response;
