@@ -25,8 +25,8 @@ kj::AutoCloseFd open_eventfd() {
 }
 
 // KJ runs the latest evalLast() first, so run_ready() overtakes each earlier evalLast(). Posts or
-// yields can keep the loop from the sleep that would run the overtaken ones. A timer fires behind
-// them all, but costs a system call, so this function waits for a timer once in a stretch.
+// yields can keep the loop from the sleep that would run the overtaken ones. A timer lets up to
+// kEventsInARow of them run first. It costs a system call, so the loop waits for one per stretch.
 void run_overtaken(kj::Timer& timer, kj::WaitScope& scope, kj::TimePoint& last_run) {
   if (timer.now() - last_run < kReadyStretch) return;
   last_run = timer.now();

@@ -3,8 +3,8 @@
 // Threads: post() any thread's; everything else the loop's. A posted function runs on the loop's
 //          thread, in the order of posting.
 // Turns:   timers, descriptors and posts have their turn even when promises are always ready. KJ
-//          by itself looks at them only when no promise is ready. An evalLast() has its turn even
-//          when posts or yields keep the loop from sleeping.
+//          by itself looks at them only when no promise is ready. While posts or yields keep the
+//          loop from sleeping, the latest 512 callbacks of evalLast() run once in a millisecond.
 // Waking:  the loop spins for a short time before it sleeps, and only a sleeping loop needs a
 //          system call to be woken. Waiting without run_until() works too, and costs more wake-ups.
 //
