@@ -25,8 +25,14 @@ namespace varve::fuzz {
 namespace {
 
 constexpr std::uint64_t kMutantsOfOneSeed = 1'000'000'000;
-constexpr unsigned kSecondsMax = 20;  // for one input
 constexpr int kMutationsMax = 4;
+
+// For one input. A record may print as 1 GiB of text, and the sanitizer takes ten times as long.
+#if defined(__SANITIZE_ADDRESS__)
+constexpr unsigned kSecondsMax = 200;
+#else
+constexpr unsigned kSecondsMax = 20;
+#endif
 
 char again[256];  // the command that makes the current input again
 
