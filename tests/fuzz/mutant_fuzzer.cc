@@ -16,6 +16,7 @@
 #include "tests/fuzz/inputs.h"
 #include "tests/fuzz/seeds.h"
 #include "tests/support/first_seed.h"
+#include "tests/support/slowdown.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 extern "C" void __sanitizer_set_death_callback(void (*callback)());
@@ -25,14 +26,8 @@ namespace varve::fuzz {
 namespace {
 
 constexpr std::uint64_t kMutantsOfOneSeed = 1'000'000'000;
+constexpr unsigned kSecondsMax = 20 * kSlowdown;  // for one input
 constexpr int kMutationsMax = 4;
-
-// For one input. A record may print as 1 GiB of text, and the sanitizer takes ten times as long.
-#if defined(__SANITIZE_ADDRESS__)
-constexpr unsigned kSecondsMax = 200;
-#else
-constexpr unsigned kSecondsMax = 20;
-#endif
 
 char again[256];  // the command that makes the current input again
 

@@ -14,14 +14,15 @@
 #include <utility>
 
 #include "tests/support/first_seed.h"
+#include "tests/support/slowdown.h"
 
 namespace varve {
 namespace {
 
 // Limits for one seed. Processor time does not depend on other programs. A seed that only waits
 // takes real time.
-constexpr unsigned kProcessorSecondsMax = 60;
-constexpr unsigned kSecondsMax = 600;
+constexpr unsigned kProcessorSecondsMax = 60 * kSlowdown;
+constexpr unsigned kSecondsMax = 600 * kSlowdown;
 
 char replay[1024];  // for the signals: the command for the seed that runs
 
