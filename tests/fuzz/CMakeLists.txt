@@ -37,7 +37,7 @@ if(VARVE_SANITIZE MATCHES "address")
 endif()
 add_test(NAME fuzz.mutants COMMAND mutant_fuzzer --seconds ${VARVE_FUZZ_SECONDS})
 add_test(NAME fuzz.few_mutants COMMAND mutant_fuzzer --seconds 5)
-set_tests_properties(fuzz.mutants PROPERTIES LABELS long TIMEOUT 1800)
+set_tests_properties(fuzz.mutants PROPERTIES LABELS long TIMEOUT 600)
 set_tests_properties(fuzz.few_mutants PROPERTIES LABELS quick TIMEOUT 600)
 
 if(VARVE_BUILD_FUZZ)

@@ -22,7 +22,7 @@ namespace {
 // Limits for one seed. Processor time does not depend on other programs. A seed that only waits
 // takes real time.
 constexpr unsigned kProcessorSecondsMax = 60 * kSlowdown;
-constexpr unsigned kSecondsMax = 600 * kSlowdown;
+constexpr unsigned kSecondsMax = 600;
 
 char replay[1024];  // for the signals: the command for the seed that runs
 

@@ -1,5 +1,5 @@
-// How many times longer a test takes in this build than in a release build. A watchdog multiplies
-// its limit by this factor, so that an input which ends in time in a release build does so here.
+// A test takes about this many times as long as in a release build. A watchdog multiplies its limit
+// by this factor, so that it does not take a slow build for a hang.
 #pragma once
 
 namespace varve {
