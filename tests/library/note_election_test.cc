@@ -608,7 +608,8 @@ TEST_F(NotesWithArchive, R76_the_leader_has_a_latest_view_while_the_budget_is_fu
       all_[0].settle();
     }
     ASSERT_EQ(all_[0].errors.front().code(), ErrorCode::kNoSpace);
-    const Result<TxId> latest = world_.wait(all_[0].core().latest(kNoteLease));
+    // A longer wait would end with the next record of checksums, which moves the state too.
+    const Result<TxId> latest = world_.wait(all_[0].core().latest(milliseconds(100)));
     EXPECT_TRUE(latest) << latest.error().text();
   }
 }

@@ -293,7 +293,10 @@ TEST_F(SubmissionRules, U7_a_submitter_that_does_not_read_is_not_read_either) {
   };
   start();
   const auto hand = greet();
-  for (std::uint64_t round = 1; round <= 400; ++round) hand->send(batch(round, 1, "a"));
+  for (std::uint64_t round = 1; round <= 400; ++round) {
+    hand->send(batch(round, 1, "a"));
+    world().run_for(5ms);  // a burst would stop at the full window too
+  }
   world().run_for(1s);
   EXPECT_GT(looked_at, 0U);
   EXPECT_LT(looked_at, 200U);
