@@ -1,5 +1,6 @@
 #include "base/out_of_memory.h"
 
+#include <kj/exception.h>
 #include <unistd.h>
 
 #include <tuple>
@@ -11,13 +12,22 @@ bool reports_lack_of_memory(std::string_view text_of_exception) {
          text_of_exception.find("Cannot allocate memory") != std::string_view::npos;
 }
 
+// A program can throw the type OVERLOADED too, so the place counts. KJ gives no line to the
+// exception that it makes of a std::bad_alloc. MallocMessageBuilder reports a failed calloc().
+bool is_lack_of_memory(const kj::Exception& thrown) {
+  return thrown.getType() == kj::Exception::Type::OVERLOADED &&
+         (thrown.getLine() < 0 ||
+          std::string_view(thrown.getFile()).ends_with("capnp/message.c++"));
+}
+
 bool is_lack_of_memory(const std::exception& thrown) {
-  return dynamic_cast<const OutOfMemory*>(&thrown) != nullptr ||
-         reports_lack_of_memory(thrown.what());
+  if (const auto* of_kj = dynamic_cast<const kj::Exception*>(&thrown))
+    return is_lack_of_memory(*of_kj);
+  return dynamic_cast<const std::bad_alloc*>(&thrown) != nullptr;
 }
 
 const char* text_of_exception(const std::exception& thrown) {
-  return reports_lack_of_memory(thrown.what()) ? kOutOfMemory : thrown.what();
+  return is_lack_of_memory(thrown) ? kOutOfMemory : thrown.what();
 }
 
 void say_out_of_memory() {

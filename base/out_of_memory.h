@@ -7,6 +7,10 @@
 #include <string_view>
 #include <utility>
 
+namespace kj {
+class Exception;
+}  // namespace kj
+
 namespace varve {
 
 inline constexpr const char* kOutOfMemory = "out of memory";
@@ -23,7 +27,10 @@ class OutOfMemory final : public std::bad_alloc {
 
 // KJ turns each exception into a text, and Cap'n Proto reports a failed calloc() as one.
 bool reports_lack_of_memory(std::string_view text_of_exception);
+
+// These judge by the type, because the text of an exception can quote a client.
 bool is_lack_of_memory(const std::exception& thrown);
+bool is_lack_of_memory(const kj::Exception& thrown);
 
 // As what(). It allocates nothing.
 const char* text_of_exception(const std::exception& thrown);

@@ -18,9 +18,7 @@ ApplyFailure failure_of_apply(TxId txid) {
     throw;
   } catch (const kj::Exception& error) {
     return {txid, cause_of(error),
-            reports_lack_of_memory(error.getDescription().cStr())
-                ? ApplyFailure::Cause::kOutOfMemory
-                : kThrew};
+            is_lack_of_memory(error) ? ApplyFailure::Cause::kOutOfMemory : kThrew};
   } catch (const std::exception& error) {
     return {txid, error.what(),
             is_lack_of_memory(error) ? ApplyFailure::Cause::kOutOfMemory : kThrew};
