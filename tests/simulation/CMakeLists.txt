@@ -124,6 +124,13 @@ if(TARGET varve)
     varve_rotating_seeds(simulate 2000 --pursue-pairs --require-pairs)
     varve_seeds(quick one_seed_gives_one_history simulate --seeds 1..6 --twice)
     varve_seeds(quick a_leader_comes_before_a_skip_has_ended simulate --seed 208502921)
+    # varve_story(NAME PART SEEDS ARGUMENT...): seeds with only this fault, action or trial.
+    function(varve_story name part seeds)
+      varve_seeds(quick ${name} simulate --seeds 1..${seeds} --set faults=off --set actions=off
+                  --set trials=off --set ${part}=on ${ARGN})
+    endfunction()
+    varve_story(a_late_answer_of_another_cluster_is_no_false_alarm names-are-mended 6
+                --set journal=pair --set features=off --steps 60)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
                 --set journal=file --set faults=off --set actions=off --set trials=off)
     set_tests_properties(simulate.finds_the_loss_without_syncs PROPERTIES

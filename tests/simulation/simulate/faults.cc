@@ -428,18 +428,13 @@ bool lose_the_name_server(Stage& stage) {
 bool swap_addresses(Stage& stage) {
   Node& one = *stage.one_of(stage.site->members);
   Node& other = *stage.one_of(stage.site->members);
-  auto& astray = stage.name_server.astray;
+  const auto& astray = stage.name_server.astray;
   if (&one == &other || astray.contains(one.name()) || astray.contains(other.name())) return false;
   stage.say(fmt::format("the names of {} and {} lead to each other", one.name(), other.name()));
-  astray[one.name()] = other.name();
-  astray[other.name()] = one.name();
+  stage.lead_astray(one.name(), other.name());
+  stage.lead_astray(other.name(), one.name());
   one.kill();
   other.kill();
-  stage.until_healed(
-      [&astray, names = std::array{one.name(), other.name()}] {
-        for (const std::string& name : names) astray.erase(name);
-      },
-      5s);
   return true;
 }
 

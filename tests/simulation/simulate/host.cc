@@ -192,7 +192,6 @@ void Host::start_misled(Mislead mislead) {
 }
 
 Task<Result<void>> Host::open() {
-  started_at_ = stage().now();
   life_ = std::make_unique<Life>(launch_of(stage(), *this));
   Launch& launch = life_->launch;
   begin_life(launch.roles.forward && launch.roles.forward_patience == kForEver);
@@ -231,7 +230,7 @@ Task<Result<void>> Host::open() {
   if (mislead)
     stage().judge.broken(fmt::format("{} has followed a journal, and starts on another one at {}",
                                      name(), launch.options.journal));
-  if (stage().is_calm_since(started_at_)) followed_in_ = disk_owner().name() + images();
+  if (stage().is_calm_since(started_at())) followed_in_ = disk_owner().name() + images();
   if (!launch.options.backup.empty()) begin_backup();
   for (const auto& task : launch.tasks) call(task(seams()));
   co_return ok();

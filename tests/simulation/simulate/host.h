@@ -81,7 +81,6 @@ class Host final : public Sender {
   // Starts again, with the wrong address that `mislead` sets. That start must fail.
   using Mislead = std::function<Task<void>(Seams, Launch&)>;
   void start_misled(Mislead mislead);
-  Time started_at() const { return started_at_; }
   std::optional<Epoch> reign() const;
   bool leads() const { return reign().has_value(); }
   bool holds() const;
@@ -121,7 +120,6 @@ class Host final : public Sender {
   Task<void> end();
 
   bool standby_blocks_ = false;
-  Time started_at_{0};
   std::string followed_in_;  // the disk and the image directory
   Mislead mislead_;
   std::unique_ptr<Life> life_;

@@ -57,26 +57,43 @@ class OtherCluster {
   wire::CopyState first_;  // in the only term of its own leader
 };
 
+void replace_by_another_cluster(Stage& stage, Node& node) {
+  const std::string other = stage.new_name("other");
+  stage.say(node.name() + " is down, and its name leads to " + other);
+  const auto cluster = std::make_shared<OtherCluster>(stage, other);
+  stage.lead_astray(node.name(), other);
+  node.kill();
+  stage.keep_down(node);
+  // Each process finds the right address at its next look-up, when the other cluster has ended.
+  stage.until_healed([cluster] { cluster->check_is_untouched(); });
+}
+
 }  // namespace
 
 bool lead_a_name_to_another_cluster(Stage& stage) {
   Node& node = *stage.one_of(stage.site->members);
   if (stage.name_server.astray.contains(node.name())) return false;
-  const std::string other = stage.new_name("other");
-  stage.say(node.name() + " is down, and its name leads to " + other);
-  const auto cluster = std::make_shared<OtherCluster>(stage, other);
-  stage.name_server.astray[node.name()] = other;
-  node.kill();
-  stage.keep_down(node);
+  replace_by_another_cluster(stage, node);
   // Only a process that starts now has to find out which journal is meant.
   stage.one_of(stage.senders())->kill();
-  // Each process finds the right address at its next look-up, when the other cluster has ended.
-  stage.until_healed(
-      [&stage, cluster, name = node.name()] {
-        cluster->check_is_untouched();
-        stage.name_server.astray.erase(name);
-      },
-      5s);
+  return true;
+}
+
+// A replica starts while all names lead to other clusters. The names are mended when the last of
+// the wrong answers is on its way. That start may fail, and a later start succeeds.
+bool mend_the_names_amid_a_start(Stage& stage) {
+  Host& host = *stage.one_of(stage.hosts());
+  if (!host.knows_its_journal()) return false;
+  for (Node* node : stage.site->members) replace_by_another_cluster(stage, *node);
+  host.kill();
+  host.start();
+  while (host.is_starting() && stage.now() < host.started_at() + 10s) stage.pass(stage.delay / 4);
+  demand(!host.runs(), host.name() + " starts, and all names lead to other clusters");
+  const Time took = stage.now() - host.started_at();
+  host.kill();
+  host.start();
+  stage.pass(took - stage.up_to(std::min(stage.delay, took)));
+  stage.settle();
   return true;
 }
 

@@ -102,6 +102,7 @@ bool start_at_a_wrong_address(Stage& stage);
 
 // other_cluster.cc
 bool lead_a_name_to_another_cluster(Stage& stage);
+bool mend_the_names_amid_a_start(Stage& stage);
 
 // checkers.cc
 void check_each_tick(Stage& stage);

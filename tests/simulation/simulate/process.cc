@@ -31,6 +31,7 @@ void Process::start() {
   late_ =
       std::make_unique<LateDisk>(stage_.file_server().disk(), machine_.clock(), stage_.random());
   state_ = State::kStarting;
+  started_at_ = stage_.now();
   delay_some_file_operations(0s);
   calls_.add(begin());
 }
@@ -80,7 +81,7 @@ void Process::met(const Error& error) {
     return;
   if (error.code() != ErrorCode::kDamaged && error.code() != ErrorCode::kForeign) return;
   // While a name leads to another cluster and other nodes are down, this alarm is true.
-  if (error.code() == ErrorCode::kForeign && !stage_.name_server.astray.empty()) return;
+  if (error.code() == ErrorCode::kForeign && stage_.names_astray_for(*this) > 0) return;
   last_alarm = error.text();
   stage_.judge.broken(fmt::format("a false alarm of {}: {}", name(), last_alarm),
                       Rule::kNoFalseAlarm);

@@ -45,6 +45,7 @@ class Process : private Disk {
   bool is_starting() const { return state_ == State::kStarting; }
   bool runs() const { return state_ == State::kRuns && !machine_.is_off(); }
   bool is_awake() const { return runs() && !machine_.clock().is_suspended(); }
+  Time started_at() const { return started_at_; }
   // Why the last start has failed; empty: it has not.
   const std::string& problem() const { return problem_; }
 
@@ -110,6 +111,7 @@ class Process : private Disk {
   State state_ = State::kDown;
   std::string problem_;
   Time start_at_{0};
+  Time started_at_{0};
   std::set<std::string> mounted_;  // the other machines whose disks this life uses
   std::unique_ptr<LateDisk> late_;
   Tasks calls_;

@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t kWatchesOfSender = 2;
 
 struct AskedQuery {
-  std::string who;
+  const Sender* sender = nullptr;
   bool is_bad = false;
   Freshness wanted;
   TxId due;  // was visible when it was asked
@@ -29,35 +29,36 @@ struct AskedQuery {
 };
 
 void check_answer(Stage& stage, const AskedQuery& asked, const Result<Answer>& answer) {
+  const std::string& who = asked.sender->name();
   if (!answer) {
     const ErrorCode code = answer.error().code();
     stage.count(fmt::format("queries that failed: {}", to_string(code)));
     // Rule U8: most names of the address lead to other clusters, as after a restore.
     const bool is_replaced = code == ErrorCode::kRefused &&
-                             2 * stage.name_server.astray.size() > stage.site->members.size();
+                             2 * stage.names_astray_for(*asked.sender) > stage.site->members.size();
     if (code != ErrorCode::kBusy && code != ErrorCode::kClosed && !asked.is_bad && !is_replaced)
-      stage.judge.broken(fmt::format("a query of {} has failed for no reason: {}", asked.who,
-                                     answer.error().text()));
+      stage.judge.broken(
+          fmt::format("a query of {} has failed for no reason: {}", who, answer.error().text()));
     return;
   }
   stage.count("answered queries");
-  if (asked.is_bad) return stage.judge.broken(asked.who + " has an answer to a bad query");
+  if (asked.is_bad) return stage.judge.broken(who + " has an answer to a bad query");
   if (stage.history.setbacks() != asked.setbacks) return;
   const StateMark shown{answer->reply.code, std::stoull(answer->reply.data)};
   if (!stage.history.may_show(answer->txid, shown))
-    stage.judge.broken(fmt::format("{} has an answer of another state than that of txid {}",
-                                   asked.who, answer->txid.value));
+    stage.judge.broken(fmt::format("{} has an answer of another state than that of txid {}", who,
+                                   answer->txid.value));
   const auto* at_least = std::get_if<AtLeast>(&asked.wanted);
   if (at_least == nullptr)
-    stage.history.gave_latest("a query of " + asked.who, asked.due, answer->txid);
+    stage.history.gave_latest("a query of " + who, asked.due, answer->txid);
   else if (answer->txid < at_least->txid)
-    stage.judge.broken(fmt::format("{} has asked for txid {}, and has an answer of txid {}",
-                                   asked.who, at_least->txid.value, answer->txid.value));
+    stage.judge.broken(fmt::format("{} has asked for txid {}, and has an answer of txid {}", who,
+                                   at_least->txid.value, answer->txid.value));
 }
 
 void ask_query(Stage& stage, Sender& sender, bool is_bad, Freshness wanted,
                const std::function<void()>& when_answered = nullptr) {
-  const AskedQuery asked{sender.name(), is_bad, wanted, stage.history.visible(),
+  const AskedQuery asked{&sender, is_bad, wanted, stage.history.visible(),
                          stage.history.setbacks()};
   sender.ask({is_bad ? "throw" : "mark", wanted,
               [&stage, asked, when_answered](const Result<Answer>& answer) {
@@ -79,8 +80,7 @@ Task<void> ask_some_queries(Stage& stage, Sender& sender) {
 Task<void> keep_watching(Stage& stage, Sender& sender) {
   const auto last = std::make_shared<std::optional<Answer>>();
   sender.watched = last;
-  AskedQuery asked{sender.name(), false, Latest(), stage.history.visible(),
-                   stage.history.setbacks()};
+  AskedQuery asked{&sender, false, Latest(), stage.history.visible(), stage.history.setbacks()};
   SimWatches watches(sender.machine().clock(), sender.changes());
   const QueryCompletion hear = [&](const Result<Answer>& answer) {
     check_answer(stage, asked, answer);

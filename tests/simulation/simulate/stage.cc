@@ -21,6 +21,7 @@ constexpr Time kTick = 10ms;
 constexpr Time kPauseOfWrites = 100ms;
 constexpr Time kAwaitedMax = 3min;
 constexpr Time kOrphansLate = 1s;
+constexpr Time kWrongAddressLingers = 5s;  // until the next look-up
 constexpr unsigned kHostsMax = 5;
 constexpr unsigned kClients = 2;
 constexpr unsigned kAimAttempts = 8;
@@ -528,6 +529,24 @@ void Stage::until_healed(std::function<void()> undo, Time lingers) {
 void Stage::keep_down(Process& process) {
   process.kept_down = true;
   until_healed([&process] { process.kept_down = false; });
+}
+
+void Stage::lead_astray(const std::string& name, const std::string& machine) {
+  name_server.astray[name] = machine;
+  until_healed(
+      [this, name] {
+        name_server.astray.erase(name);
+        name_server.astray_until[name] = now();
+      },
+      kWrongAddressLingers);
+}
+
+std::size_t Stage::names_astray_for(const Process& process) {
+  const Time since = std::max(process.started_at(), now() - kWrongAddressLingers);
+  return name_server.astray.size() +
+         std::ranges::count_if(name_server.astray_until, [&](const auto& name) {
+           return name.second >= since && !name_server.astray.contains(name.first);
+         });
 }
 
 void Stage::heal() {

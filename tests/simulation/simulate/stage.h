@@ -124,6 +124,11 @@ class Stage {
   void come_to_rest();
   bool is_calm_since(Time time) const { return undo_.empty() && quiet_at_ <= time; }
 
+  // The name leads to that machine until all is healed.
+  void lead_astray(const std::string& name, const std::string& machine);
+  // Those that lead astray, and those whose wrong answers may still be on their way to the process.
+  std::size_t names_astray_for(const Process& process);
+
   // --- For processes ---
   void equip(Process& process);
   void keep_orphan(std::unique_ptr<LateDisk> way);
@@ -154,6 +159,7 @@ class Stage {
     Time delay{0};
     Signal mended;
     std::map<std::string, std::string> astray;  // the machine to which a name leads by mistake
+    std::map<std::string, Time> astray_until;   // of each name that has led astray
   } name_server;
   bool journal_is_coming = false;  // replicas that start now wait for a restore or a move
   bool writes = true;              // the small transactions of the ticks

@@ -703,6 +703,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"slow-apply", 4, kThreeNodes, apply_slowly},
     {"idle-leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_an_idle_leader},
     {"no-name-server", 6, kThreeNodes, go_on_without_a_name_server},
+    {"names-are-mended", 3, kNodes, mend_the_names_amid_a_start},
     {"files-vanish", 4, 0, lose_files_under_processes},
     {"file-rots", 12, kOwnDirectory, rot_a_file},
     {"shortage-passes", 8, kOwnDirectory, wait_out_a_shortage},
