@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>varve</groupId>
   <artifactId>varve-hadoop</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <description>The state store of YARN's ResourceManager, on Varve</description>
   <licenses>
     <license><name>Apache-2.0</name></license>

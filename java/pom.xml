@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>varve</groupId>
   <artifactId>varve</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <description>State machines that survive crashes, with standbys that take over</description>
   <licenses>
     <license><name>Apache-2.0</name></license>

@@ -10,7 +10,7 @@
 namespace varve {
 namespace {
 
-constexpr const char* kOldestRelease = "0.8.0";
+constexpr const char* kOldestRelease = "0.9.0";
 
 }  // namespace
 

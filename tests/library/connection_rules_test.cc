@@ -231,7 +231,7 @@ TEST_F(ConnectionRules, R46_a_client_that_is_too_old_is_told_so) {
   // Such a client leaves the number of the head at 0.
   hand->channel().send(control_head(StreamKind::kRequest),
                        submit_wire::encode(submit_wire::Hello{{7, 7}}));
-  EXPECT_THAT(hand->next<submit_wire::Refusal>().value().why.text(), HasSubstr("before 0.8.0"));
+  EXPECT_THAT(hand->next<submit_wire::Refusal>().value().why.text(), HasSubstr("before 0.9.0"));
 }
 
 TEST_F(ConnectionRules, U12_a_client_that_waits_for_long_keeps_its_connections_to_standbys) {
@@ -280,7 +280,7 @@ TEST_F(ConnectionRules, R46_a_replica_that_is_too_old_gets_no_transaction) {
   client_->submit("a");
   EXPECT_FALSE(replica.next<submit_wire::Batch>());
   EXPECT_THAT(client_->lines().what_is_wrong(ReplicaConnections::Purpose::kSubmit),
-              HasSubstr("before 0.8.0"));
+              HasSubstr("before 0.9.0"));
 }
 
 TEST_F(ConnectionRules, U16_a_client_that_gains_its_second_right_uses_it_without_a_restart) {

@@ -25,7 +25,7 @@ struct Bystander final : ElectionVoice {
   Task<wire::Answer> transfer(std::string /*to*/) override { return obey({}); }
   Task<wire::Answer> obey(wire::ReplicaOrder /*order*/) override { co_return wire::Done(); }
 
-  std::string release = "0.8.0";
+  std::string release = "0.9.0";
 };
 
 TEST(ElectionLinks, R46_the_nodes_refuse_a_replica_that_is_too_old) {
@@ -39,18 +39,18 @@ TEST(ElectionLinks, R46_the_nodes_refuse_a_replica_that_is_too_old) {
     cluster.world().run_for(1s);
     return !links.replicas().empty();
   };
-  EXPECT_FALSE(is_listed("0.0.9"));
-  EXPECT_TRUE(is_listed("0.8.0"));
+  EXPECT_FALSE(is_listed("0.8.0"));
+  EXPECT_TRUE(is_listed("0.9.0"));
   EXPECT_TRUE(is_listed("0.10.0"));
 }
 
 TEST(ElectionLinks, R46_a_command_refuses_a_node_that_is_too_old) {
   SimCluster cluster;
-  cluster.adapt_nodes = [](NodeOptions& options) { options.version = "0.0.9"; };
+  cluster.adapt_nodes = [](NodeOptions& options) { options.version = "0.8.0"; };
   cluster.start_all();
   const auto made = cluster.world().wait(format_quorum(cluster.client(), cluster.url(), {}, 1s));
   ASSERT_FALSE(made);
-  EXPECT_THAT(made.error().text(), ::testing::HasSubstr("before 0.8.0: upgrade to 0.8.0 first"));
+  EXPECT_THAT(made.error().text(), ::testing::HasSubstr("before 0.9.0: upgrade to 0.9.0 first"));
 }
 
 TEST(ElectionLinks, R78_a_learner_with_an_old_log_leads_no_replica_away_from_the_members) {

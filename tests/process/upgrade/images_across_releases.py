@@ -33,7 +33,6 @@ def wait_until(hosts, is_true):
 
 
 def ask(hosts, verb, message):
-    """With the tool, because the Python package refuses the servers of 0.8.0."""
     words = [hosts.varve_program, verb, "--json", "--profile", "cluster/ann/profile.toml"]
     return json.loads(subprocess.run(words, cwd=hosts.home, input=json.dumps(message), text=True,
                                      stdout=subprocess.PIPE, check=True).stdout)
