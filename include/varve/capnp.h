@@ -71,9 +71,6 @@ class MessageBytes {
     return capnp::readMessageUnchecked<T>(words_.begin());
   }
 
-  // Its schema describes all of it, so no union has old bytes.
-  bool fits_exactly() const { return check_->fits_exactly(bytes()); }
-
  private:
   template <typename T, typename Fill>
   friend MessageBytes make_message(Fill&& fill);

@@ -132,34 +132,10 @@ class Client {
   virtual QueryWatch watch_query(Bytes question, QueryCompletion on_answer,
                                  SeenAnswer seen = {}) = 0;
 
-  // A MessageBytes knows its schema, so these can tell the leader that no union has old bytes. A
-  // leader with an older program then refuses a new field, which it would take for such bytes.
-  template <std::same_as<MessageBytes> Message>
-  Result<Committed> submit(const Message& message) {
-    return send_and_wait({message.bytes(), message.fits_exactly()});
-  }
-  template <std::same_as<MessageBytes> Message>
-  void submit(const Message& message, Engine::Completion done) {
-    send({message.bytes(), message.fits_exactly()}, done);
-  }
-  template <std::same_as<MessageBytes> Message>
-  Result<Committed> submit(const Message& message, Within deadline) {
-    return send_and_wait({message.bytes(), message.fits_exactly(), deadline});
-  }
-  template <std::same_as<MessageBytes> Message>
-  void submit(const Message& message, Within deadline, Engine::Completion done) {
-    send({message.bytes(), message.fits_exactly(), deadline}, done);
-  }
-  template <std::same_as<MessageBytes> Message>
-  bool try_submit(const Message& message, Engine::Completion done) {
-    return send({message.bytes(), message.fits_exactly(), std::nullopt, false}, done);
-  }
-
  protected:
   // One call of submit() or try_submit().
   struct Sending {
     Bytes transaction;
-    bool fits_exactly = false;  // no union in the transaction has bytes of an old member
     std::optional<Within> deadline{};
     bool may_block = true;  // while the queue is full
   };

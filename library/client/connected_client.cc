@@ -115,8 +115,7 @@ class ConnectedClient final : public Client {
   using Full = SubmitQueue::Full;
 
   bool send(const Sending& sending, Engine::Completion& done) override {
-    const Submission submission{.transaction = sending.transaction,
-                                .is_exact = sending.fits_exactly};
+    const Submission submission{.transaction = sending.transaction};
     if (sending.deadline) {
       submit_within(submission, *sending.deadline, std::move(done));
       return true;

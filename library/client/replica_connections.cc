@@ -190,12 +190,8 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
     if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
-  return Leading{best->address,
-                 *best->channel,
-                 *best->standing,
-                 best->connection,
-                 is_replica_ ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow,
-                 best->directory && best->directory->takes_names};
+  return Leading{best->address, *best->channel, *best->standing, best->connection,
+                 is_replica_ ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
 }
 
 bool ReplicaConnections::passes_calls(std::uint64_t connection) const {

@@ -52,7 +52,6 @@ class ReplicaConnections {
     const submit_wire::Standing& standing;
     std::uint64_t connection;  // a number that no other connection has
     std::size_t call_window = submit_wire::kQueryWindow;
-    bool takes_names = false;  // of leader() only
   };
 
   // `journal` is the namespace of the journal. If it is nil, keep_to() sets the namespace, or the

@@ -87,7 +87,6 @@ void Submitter::take() {
     }
     for (const SubmitQueue::Numbered& one : batch->numbered)
       open_[first + one.index].digest = one.digest;
-    for (const std::size_t index : batch->exact) open_[first + index].is_exact = true;
     for (auto& [index, why] : batch->unfit) open_[first + index].unfit = std::move(why);
   }
 }
@@ -145,9 +144,8 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
     }
     batch.entries.push_back({open.id ? *open.id : SubmissionId{next_->client, number_++}, form,
                              static_cast<std::uint32_t>(size),
-                             form == Form::kWhole ? open.transaction : Bytes(), open.is_exact});
-    if (leader.takes_names) batch.entries.back().submitter = open.submitter;
-    if (leader.takes_names && form == Form::kLeftOut)
+                             form == Form::kWhole ? open.transaction : Bytes(), open.submitter});
+    if (form == Form::kLeftOut)
       batch.entries.back().digest = static_cast<std::uint32_t>(open.digest);
     if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.standing.applied);
     bytes += size;

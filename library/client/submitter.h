@@ -60,7 +60,6 @@ class Submitter {
     std::shared_ptr<const void> keep;
     std::optional<SubmissionId> id;  // set if the user has numbered the transaction
     std::uint64_t sends = 0;
-    bool is_exact = false;
     std::optional<Error> unfit{};  // its answer, unless it is a repeat (U5)
     std::string_view submitter{};  // in `keep`
     RequestDigest digest{};        // of one that has an `id`

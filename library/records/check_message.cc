@@ -109,10 +109,6 @@ Result<void> MessageCheck::operator()(Bytes bytes, UnknownFields unknown) const 
                           bytes.size(), type_.getShortDisplayName().cStr(), why));
 }
 
-bool MessageCheck::fits_exactly(Bytes bytes) const {
-  return shape_ != nullptr && shape_->fit_of(bytes) == Fit::kFits;
-}
-
 kj::Array<capnp::word> MessageCheck::without_residue(Bytes message, bool has_new_root) const {
   if (shape_ == nullptr || !shape_->can_have_residue()) return nullptr;
   const Residue residue = ResidueScope::of(type_);

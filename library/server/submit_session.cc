@@ -46,9 +46,7 @@ struct SubmitSession::WayBack {
     Done done{sent.round, std::move(result), ground.queue.tells_repeat};
     if (!done.result && done.result.error().cause() == ErrorCause::kSkipped) {
       done.is_repeat = false;
-      if (knows_skips) return done;  // it has used up its number, as a success does (U25)
-      // At this code an older submitter takes a new identity, and sends nothing again.
-      done.result = fail(ErrorCode::kOutOfOrder, done.result.error().text());
+      return done;  // it has used up its number, as a success does (U25)
     }
     if (!done.result) judge_failure(sent, done);
     // The round ends now, and not when the session hears of the failure. Otherwise a later
@@ -77,7 +75,6 @@ struct SubmitSession::WayBack {
   const std::shared_ptr<IoLink> link;
   const std::shared_ptr<Rounds> rounds;
   const std::weak_ptr<SubmitSession> session;
-  const bool knows_skips;
 };
 
 SubmitSession::~SubmitSession() noexcept {
@@ -125,11 +122,10 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
     co_return fail(submit_wire::lack_of_permission(is_reader));
   if (!is_reader && hello == nullptr)
     co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
-  takes_directory_ = submit_wire::has_mark_of_greeting(first);
-  if (!takes_directory_ && !is_probe_) co_return fail(peer_is_too_old("this client"));
+  if (submit_wire::is_from_old_release(first, is_probe_))
+    co_return fail(peer_is_too_old("this client"));
   serves_both_ = rights.read && rights.write;  // U16
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
-  knows_skips_ = submit_wire::knows_skips(first);
   queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
@@ -139,8 +135,7 @@ void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   CHECK(rounds_ == nullptr);
   submitter_ = hello.submitter;
   rounds_ = ground_.submitters.join(submitter_);
-  way_back_ = std::make_shared<WayBack>(
-      WayBack{ground_, thread_.link, rounds_, weak_from_this(), knows_skips_});
+  way_back_ = std::make_shared<WayBack>(WayBack{ground_, thread_.link, rounds_, weak_from_this()});
   bytes_max_ = thread_.standing().transaction_bytes_max;
 }
 
@@ -154,11 +149,10 @@ Task<void> SubmitSession::tell_standing() {
   std::chrono::nanoseconds needed_at{0};
   const std::chrono::nanoseconds phase = ++ground_.greeted * kStandingStagger;
   while (true) {
-    if (takes_directory_ && told_directory != thread_.directory()) {
+    if (told_directory != thread_.directory()) {
       submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
       directory.passes_calls = ground_.passes_calls;
-      directory.takes_names = true;
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = thread_.standing();

@@ -98,10 +98,8 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   QuerySession::Shown shown_;
   bool claims_to_be_replica_ = false;
   bool is_trusted_ = false;
-  bool knows_skips_ = false;
-  bool takes_directory_ = false;  // see submit_wire::has_mark_of_greeting()
-  bool serves_both_ = false;      // the peer may submit and query
-  bool is_taking_ = false;        // a received message is being handled, or waits for room
+  bool serves_both_ = false;  // the peer may submit and query
+  bool is_taking_ = false;    // a received message is being handled, or waits for room
   Signal heard_;
   Uuid submitter_;
   std::shared_ptr<Rounds> rounds_;  // null before Hello

@@ -132,7 +132,6 @@ bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full f
       CallWaits::extend(std::move(wait), done);
       add(submission, name, done);
       Batch& batch = batches_.back();
-      if (submission.is_exact) batch.exact.push_back(batch.completions.size() - 1);
       if (unfit) batch.unfit.emplace(batch.completions.size() - 1, *std::move(unfit));
     }
     if (!submission.wakes_later) std::swap(wake, wake_wanted_);

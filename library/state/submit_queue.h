@@ -57,7 +57,6 @@ struct Submission {
   Epoch reign{0};                    // unless it is 0, only that term may take it (R95)
   // The name of the client that submits it. Null: a replica submits it, or has checked the name.
   const std::string* peer = nullptr;
-  bool is_exact = false;                 // it fits its schema exactly (U18)
   std::string_view forwarded_name{};     // of the client of a replica; counts without a `peer`
   RequestDigest digest{};                // of a numbered one that comes without its bytes
   std::optional<Error> unfit{};          // what is wrong with the transaction in itself
@@ -87,7 +86,6 @@ class SubmitQueue {
     std::vector<Error> refused;               // why, one for each completion; empty: to be appended
     bool breaks_line = false;                 // some were refused by break_line()
     std::vector<Numbered> numbered{};
-    std::vector<std::size_t> exact{};  // the indexes of those that fit their schema exactly
     // Numbered ones that must not be framed, and why. Each still needs the leader's answer (U5).
     std::map<std::size_t, Error> unfit{};
   };

@@ -19,11 +19,11 @@ constexpr std::uint16_t kVersion = 1;
 constexpr std::uint64_t kGreetingMark = 1;
 constexpr std::uint64_t kGreetingOfReplica = 2;
 constexpr std::uint64_t kGreetingKnowsSkips = 4;
-// The bits in the number of a Directory's head. The first three offer calls and watches, the large
-// window for calls, and repeating watches. Each replica sets all three, and a client needs them.
-constexpr std::uint64_t kOffers = 1 | 2 | 8;
+// The bits in the number of a Directory's head. The first four offer calls and watches, the large
+// window for calls, repeating watches, and the names of submitters. Each replica sets all four, and
+// a client needs them.
+constexpr std::uint64_t kOffers = 1 | 2 | 8 | 16;
 constexpr std::uint64_t kOfPassedCalls = 4;
-constexpr std::uint64_t kTakesNames = 16;
 // In the form of an entry: its digest and its submitter come before its bytes.
 constexpr std::uint32_t kEntryHasName = 0x100;
 // In the code of an error: its cause is kSkipped.
@@ -374,17 +374,14 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
   StreamHead head;
   head.kind = static_cast<std::uint16_t>(asks ? StreamKind::kRequest : StreamKind::kAnswer);
   head.number = number;
-  if (const auto* batch = std::get_if<Batch>(&message))
-    for (std::size_t i = 0; i < std::min(batch->entries.size(), kWindow); ++i)
-      if (batch->entries[i].is_exact) head.number |= std::uint64_t{1} << i;
   if (const auto* answers = std::get_if<Answers>(&message)) {
     head.say_full(answers->is_full);
     head.number = answers->repeats;
   }
   if (const auto* directory = std::get_if<Directory>(&message))
-    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0) |
-                  (directory->takes_names ? kTakesNames : 0);
-  if (kind == Kind::kHello || kind == Kind::kQueryHello) head.number |= kGreetingMark;
+    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0);
+  if (kind == Kind::kHello || kind == Kind::kQueryHello)
+    head.number |= kGreetingMark | kGreetingKnowsSkips;
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
     head.number = beat->report->more_follows ? kFurtherReport : kLastReport;
     head.txid =
@@ -463,16 +460,12 @@ Result<Message> decode(Bytes bytes) {
 Result<Message> decode_with_head(const StreamMessage& received) {
   static_assert(kWindow <= 8 * sizeof(received.head.number));
   Result<Message> message = decode(received.control());
-  if (auto* batch = message ? std::get_if<Batch>(&*message) : nullptr)
-    for (std::size_t i = 0; i < batch->entries.size(); ++i)
-      batch->entries[i].is_exact = (received.head.number >> i & 1) != 0;
   if (auto* answers = message ? std::get_if<Answers>(&*message) : nullptr)
     answers->repeats = received.head.number;
   const StreamHead& head = received.head;
   if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
     if ((head.number & kOffers) != kOffers) return fail(peer_is_too_old("the replica"));
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
-    directory->takes_names = (head.number & kTakesNames) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =
@@ -486,15 +479,12 @@ void send(StreamChannel& channel, const Message& message) {
 }
 
 void greet(StreamChannel& channel, const Message& hello, bool is_replica) {
-  send_numbered(channel, hello, kGreetingKnowsSkips | (is_replica ? kGreetingOfReplica : 0));
+  send_numbered(channel, hello, is_replica ? kGreetingOfReplica : 0);
 }
 
-bool has_mark_of_greeting(const StreamMessage& first) {
-  return (first.head.number & kGreetingMark) != 0;
-}
-
-bool knows_skips(const StreamMessage& first) {
-  return (first.head.number & kGreetingKnowsSkips) != 0;
+bool is_from_old_release(const StreamMessage& first, bool is_probe) {
+  // A probe submits nothing, so the probe of 0.9.0 does not say that it knows skips.
+  return (first.head.number & (is_probe ? kGreetingMark : kGreetingKnowsSkips)) == 0;
 }
 
 bool claims_to_be_replica(const StreamMessage& first) {

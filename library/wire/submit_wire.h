@@ -54,9 +54,6 @@ struct Entry {
   Form form = Form::kWhole;
   std::uint32_t size = 0;
   Bytes bytes;  // empty unless the form is kWhole
-  // It has no residue (U18). The flag travels in the StreamHead.
-  bool is_exact = false;
-  // A replica sends these two only to a leader that takes names.
   std::string_view submitter{};
   std::uint32_t digest = 0;  // the RequestDigest of one that is left out
 };
@@ -159,7 +156,6 @@ struct Directory {
   bool serves_both = false;
   // The replica passes calls on to the leader. The flag travels in the StreamHead.
   bool passes_calls = false;
-  bool takes_names = false;  // see Entry; the same
   bool operator==(const Directory&) const = default;
 };
 
@@ -193,11 +189,9 @@ void send_without_copy(StreamChannel& channel, std::uint64_t number,
                        std::shared_ptr<const Answer> answer);
 // As send() of a Hello or a QueryHello, with the claim that the sender is a replica.
 void greet(StreamChannel& channel, const Message& hello, bool is_replica = false);
-// False for 0.8.0, which would give the number of a skipped transaction to its next one.
-bool knows_skips(const StreamMessage& first);
 bool claims_to_be_replica(const StreamMessage& first);
-// Each greeting has a mark, but for the probe of the tools of 0.8.0, which expects no Directory.
-bool has_mark_of_greeting(const StreamMessage& first);
+// True if the greeting lacks a bit that the oldest peer sets (R46).
+bool is_from_old_release(const StreamMessage& first, bool is_probe);
 
 // A replica's refusal of a peer that may not query, or may not submit (Q5).
 Error lack_of_permission(bool to_query);

@@ -227,11 +227,21 @@ TEST_F(ConnectionRules, U12_sessions_that_begin_together_get_their_heartbeats_ap
 
 TEST_F(ConnectionRules, R46_a_client_that_is_too_old_is_told_so) {
   start("rm1");
+  // The number in the head of a greeting: of a release before 0.8.0, and of 0.8.0.
+  for (const std::uint64_t number : {0U, 1U}) {
+    const auto hand = connect();
+    hand->channel().send(control_head(StreamKind::kRequest, number),
+                         submit_wire::encode(submit_wire::Hello{{7, 7}}));
+    EXPECT_THAT(hand->next<submit_wire::Refusal>().value().why.text(), HasSubstr("before 0.9.0"));
+  }
+}
+
+TEST_F(ConnectionRules, R46_the_probe_of_the_last_release_is_answered) {
+  start("rm1");
   const auto hand = connect();
-  // Such a client leaves the number of the head at 0.
-  hand->channel().send(control_head(StreamKind::kRequest),
-                       submit_wire::encode(submit_wire::Hello{{7, 7}}));
-  EXPECT_THAT(hand->next<submit_wire::Refusal>().value().why.text(), HasSubstr("before 0.9.0"));
+  hand->channel().send(control_head(StreamKind::kRequest, 1),
+                       submit_wire::encode(submit_wire::Hello{}));
+  EXPECT_TRUE(hand->next<submit_wire::Standing>());
 }
 
 TEST_F(ConnectionRules, U12_a_client_that_waits_for_long_keeps_its_connections_to_standbys) {

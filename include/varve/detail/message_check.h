@@ -20,7 +20,6 @@ class MessageCheck {
  public:
   explicit MessageCheck(capnp::StructSchema type);
   Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
-  bool fits_exactly(Bytes bytes) const;
   // Empty: the canonical message stays as it is.
   kj::Array<capnp::word> without_residue(Bytes message, bool has_new_root) const;
   capnp::StructSchema type() const { return type_; }
