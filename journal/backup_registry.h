@@ -63,7 +63,7 @@ class BackupRegistry {
  public:
   virtual ~BackupRegistry() noexcept(false) = default;
 
-  // Includes the forgotten entries. kNewerLayout: the journal's nodes are too old to keep entries.
+  // Includes the forgotten entries.
   virtual Task<Result<BackupEntries>> all() = 0;
   // nullopt: the key has no entry.
   virtual Task<Result<std::optional<BackupEntry>>> find(std::string key);

@@ -63,8 +63,6 @@ std::chrono::seconds PurgeGate::pause() const {
 
 Task<Result<BackupEntries>> PurgeGate::read_entries() {
   Result<BackupEntries> entries = co_await registry_->all();
-  // No backup can register with nodes of 0.8.0, so none could ever end the wait.
-  if (!entries && entries.error().code() == ErrorCode::kNewerLayout) co_return BackupEntries();
   if (!entries || replicas_target_.empty()) co_return entries;
   auto own = std::ranges::find(*entries, kReplicasBackup, &BackupEntry::key);
   if (own == entries->end()) own = entries->emplace(entries->end());

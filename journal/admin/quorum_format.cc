@@ -24,7 +24,6 @@ struct Host {
   std::string address;
   kj::Own<NodeConnection> connection;
   std::optional<wire::CopyState> copy;
-  std::uint32_t level = kChecksumLevel;  // the highest that a node without a copy reads
 };
 
 Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
@@ -46,7 +45,6 @@ Task<Result<std::vector<Host>>> reach_all(Seams seams, JournalUrl url,
       boot = copy->boot;
     } else if (const auto* facts = std::get_if<wire::NodeFacts>(&host.connection->opened())) {
       boot = facts->boot;
-      host.level = facts->level;
     }
     if (!boots.insert(boot).second)
       co_return fail(
@@ -124,10 +122,7 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.start = begun->start;
   } else {
     configuration.min_copies = plan.min_copies;
-    // A node of 0.8.0 could not open a journal of the newest feature version.
-    const bool has_older_node =
-        std::ranges::any_of(hosts, [](const Host& host) { return host.level < kChecksumLevel; });
-    configuration.level = has_older_node ? kBaseLevel : kChecksumLevel;
+    configuration.level = kChecksumLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});

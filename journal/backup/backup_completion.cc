@@ -30,7 +30,6 @@ kj::Own<BackupRegistry> registry_at(Seams seams, const JournalUrl& url,
 
 Task<Result<BackupEntries>> live_entries(BackupRegistry& registry) {
   Result<BackupEntries> entries = co_await registry.all();
-  if (ended_with(entries, ErrorCode::kNewerLayout)) co_return BackupEntries();
   if (!entries) co_return fail(entries.error().within("reading the journal's list of backups"));
   std::erase_if(*entries, [](const BackupEntry& entry) { return entry.is_forgotten; });
   co_return entries;

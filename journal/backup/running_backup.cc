@@ -196,8 +196,7 @@ void RunningBackup::note_registration(const Result<void>& done) {
   const Error error = done.error().within("the journal's purges may not wait for this backup");
   if (is_denied) unregistered_ = error.text();
   if (registering_.note(error))
-    seams_.log(is_denied || code == ErrorCode::kNewerLayout ? LogLevel::kWarning : LogLevel::kInfo,
-               "backup: " + error.text());
+    seams_.log(is_denied ? LogLevel::kWarning : LogLevel::kInfo, "backup: " + error.text());
 }
 
 void RunningBackup::set_running(bool running) {

@@ -30,7 +30,7 @@ struct HeartbeatObject {
   Epoch claims;
   Epoch released;             // no writer up to this epoch will have the leader lease again
   bool left = false;          // the process has closed, and this is its last note
-  wire::ReplicaInfo replica;  // an Engine of 0.8.0 has no name
+  wire::ReplicaInfo replica;  // an Engine before 0.9.0 has left no name
   std::uint64_t wish = 0;     // the id of the last OperatorRequest that the process has answered
   std::optional<wire::Refusal> refusal;  // the answer to that wish; nullopt: it succeeded
   std::string answer{};                  // the result of an order that succeeded

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "editlog/format/log_level.h"
 #include "journal/admin/reign_transfer.h"
 #include "journal/heartbeats/heartbeat_board.h"
 #include "journal/kinds/journal_kind.h"
@@ -80,13 +79,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     }
     for (wire::ReplicaInfo& replica : board_.away())
       if (found.find(replica.name) == nullptr) found.gone.push_back(std::move(replica));
-    if (const SeenHeartbeat* writer = board_.writer()) {
-      const HeartbeatObject& note = writer->note;
-      if (board_.place().elects)
-        found.configuration.lease_ms = static_cast<std::uint32_t>(note.lease.count());
-      if (note.is_active() && note.replica.name.empty() && lives(*writer))
-        found.engine = note.replica;
-    }
+    if (const SeenHeartbeat* writer = board_.writer(); writer != nullptr && board_.place().elects)
+      found.configuration.lease_ms = static_cast<std::uint32_t>(writer->note.lease.count());
     found.no_leader = why_no_leader(found);
     found.hearing = found.no_leader ? 0 : 1;  // the store is the only voter
     return found;
@@ -153,8 +147,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     return lease;
   }
 
-  // Without elections, a command writes no notes, and neither does an Engine of 0.8.0. The code
-  // kBusy says that such a writer may be running.
+  // Without elections, a command writes no notes. The code kBusy says that such a writer may be
+  // running.
   Error why_none_reports(const ReplicaFindings& found) const {
     const SeenHeartbeat* last = board_.writer();
     if (last != nullptr && !last->note.left && !last->note.replica.name.empty())
@@ -167,7 +161,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
                                     : fmt::format("{} has stopped, and ", last->note.replica.name);
     return {ErrorCode::kBusy,
             fmt::format("{}no replica writes heartbeats to {}. A replica that is still "
-                        "loading writes none, nor does an Engine of 0.8.0: see `varve log stat`",
+                        "loading writes none: see `varve log stat`",
                         stopped, found.journal)};
   }
 
@@ -189,12 +183,12 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     if (!has_heard_all())
       return Error(ErrorCode::kBusy,
                    "the heartbeat object of an active replica has not changed yet");
-    // Without elections, a command and an Engine of 0.8.0 lead without a note.
+    // Without elections, a command leads without a note.
     if (!board_.place().elects && board_.claimed().value > 0 && writer == nullptr &&
         !found.replicas.empty())
       return Error(ErrorCode::kBusy,
                    fmt::format("the writer of epoch {} has no heartbeat: it has ended, or it is a "
-                               "command or an Engine of 0.8.0",
+                               "command",
                                board_.claimed().value));
     if (!found.replicas.empty()) return found.why_none_stands();
     return board_.place().elects ? no_notes() : why_none_reports(found);
@@ -219,8 +213,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
   Task<Result<std::string>> answer_to(OperatorRequest wish, HeartbeatObject asked,
                                       std::chrono::nanoseconds patience) {
     const auto until = seams_.clock.now() + patience + 6 * asked.lease;
-    // A release before feature version 6 does not say that it has taken an order.
-    bool may_have_it = !wish.order || asked.replica.level < kChecksumLevel;
+    bool may_have_it = !wish.order;
     while (seams_.clock.now() < until) {
       co_await when_news();
       const auto heard = board_.notes().find(wish.asked);

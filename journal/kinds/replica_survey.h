@@ -43,8 +43,8 @@ enum class SurveyProof : std::uint8_t { kNeeded, kNotNeeded };
 
 // True if the replicas know each other, and elect their leader through the journal.
 bool replicas_meet_at(const JournalUrl& url);
-// Where the replicas do not meet, a command and an Engine of 0.8.0 write no notes. So findings
-// without a replica do not prove there that nobody writes.
+// Where the replicas do not meet, a command writes no notes. So findings without a replica do not
+// prove there that nobody writes.
 kj::Own<ReplicaSurvey> survey_replicas(Seams seams, JournalUrl url,
                                        SurveyProof proof = SurveyProof::kNeeded);
 

@@ -140,7 +140,7 @@ class StartCensus {
         co_await ask_about_start(seams_, address, journal_, kStartCheckTimeout);
     if (!starts && starts.error().code() == ErrorCode::kDamaged) co_return CopyPresence::kLost;
     if (presence == CopyPresence::kFailed) co_return presence;
-    if (!starts && starts.error().code() != ErrorCode::kNotFound) co_return CopyPresence::kUnknown;
+    if (!starts) co_return CopyPresence::kUnknown;
     kj::Own<NodeConnection> connection;
     const Result<wire::CopyState> state =
         co_await ask_for_state(seams_, address, journal_, connection, kCopyAuditTimeout);

@@ -34,11 +34,8 @@ class QuorumRegistry final : public BackupRegistry {
     while (tally->pending > 0 && 2 * tally->answered <= members.size())
       co_await tally->changed.wait();
     // Exactly half is enough, because one node of a pair may go on alone.
-    if (2 * (tally->answered + tally->too_old) < members.size() || members.empty())
+    if (2 * tally->answered < members.size() || members.empty())
       co_return fail(tally->error.value_or(Error(ErrorCode::kIo, "the journal has no members")));
-    if (tally->answered == 0)
-      co_return fail(ErrorCode::kNewerLayout,
-                     "journal nodes before 0.9.0 keep no list of backups: upgrade the nodes");
     co_return known_;
   }
 
@@ -54,7 +51,6 @@ class QuorumRegistry final : public BackupRegistry {
   struct Tally {
     std::size_t pending = 0;
     std::size_t answered = 0;
-    std::size_t too_old = 0;
     std::optional<Error> error;
     Signal changed;
   };
@@ -68,8 +64,6 @@ class QuorumRegistry final : public BackupRegistry {
     const Result<void> done = co_await exchange_with(std::move(address));
     if (done)
       ++tally->answered;
-    else if (done.error().code() == ErrorCode::kNewerLayout)
-      ++tally->too_old;
     else
       tally->error = done.error();
     --tally->pending;
@@ -103,7 +97,7 @@ class QuorumRegistry final : public BackupRegistry {
     }
     const wire::Request request = wire::BackupsRequest{encode_backup_entries(known_)};
     Result<wire::Answer> answer = co_await link.connection->ask(request);
-    if (!answer && answer.error().code() != ErrorCode::kNewerLayout) link.connection = nullptr;
+    if (!answer) link.connection = nullptr;
     co_return kj::mv(answer);
   }
 

@@ -143,7 +143,7 @@ Error ReplicaFindings::lack_of_leader() const {
   bool is_proved = voters > 0 && voters - (answering - hearing) < majority_of(configuration);
   if (has_ballot(configuration) && answering < voters) is_proved = false;  // one may go on alone
   if (no_leader)
-    is_proved = engine || why.code() == ErrorCode::kNotFound || why.code() == ErrorCode::kRefused ||
+    is_proved = why.code() == ErrorCode::kNotFound || why.code() == ErrorCode::kRefused ||
                 why.code() == ErrorCode::kNotActive;
   return why.within(is_proved ? "nobody leads" : "cannot tell who leads");
 }
@@ -223,8 +223,7 @@ std::optional<std::string> ReplicaFindings::why_no_host_starts() const {
   }
   if (node_lacks_image)
     return "a host could not start: no node that answers has a good image and the log after it";
-  const wire::ReplicaInfo* writer = engine ? &*engine : nullptr;
-  if (leader() != nullptr) writer = &leader()->info;
+  const wire::ReplicaInfo* writer = leader() == nullptr ? nullptr : &leader()->info;
   if (lacks_image || (writer != nullptr &&
                       std::ranges::any_of(writer->background, &BackgroundWork::image_is_lost)))
     return "a host could not start from the newest image: it is corrupt or gone, and the log is "
@@ -250,7 +249,6 @@ std::vector<WorkFinding> ReplicaFindings::background() const {
   for (const FoundReplica& replica : replicas)
     if (leader() != nullptr || replica.info.role != wire::ReplicaRole::kActive)
       there.push_back(replica.info);
-  if (engine) there.push_back(*engine);
   return judge_work(there, gone);
 }
 

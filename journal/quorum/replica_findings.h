@@ -31,7 +31,6 @@ struct ReplicaFindings : QuorumFindings {
   std::vector<std::string> problems;    // of nodes, one line each
   std::vector<wire::ReplicaInfo> gone;  // within the last day; `since_wall_us`: when they left
   std::optional<Error> no_leader;       // of a journal without nodes: why nobody leads
-  std::optional<wire::ReplicaInfo> engine{};  // an Engine of 0.8.0, whose notes have no name
   // The first of `problems` about a node that answers with another member's disk; empty: none does.
   std::string swapped_disk{};
   // Each node answers, and refuses the caller or has no journal of that name.

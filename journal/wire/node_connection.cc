@@ -45,12 +45,10 @@ Task<Result<OpenedConnection>> do_open(Seams seams, std::string address, wire::O
   CO_ASSIGN_OR_RETURN(connection.opened, wire::decode_opened(answer.control()));
   if (const auto* facts = std::get_if<wire::NodeFacts>(&connection.opened))
     CO_TRY(check_release_of("the journal node " + address, facts->version));
-  // An opening without a journal gets the NodeFacts, and so the check above.
+  // The state of a copy names no release.
   if (const auto* copy = std::get_if<wire::CopyState>(&connection.opened);
-      copy != nullptr && !copy->is_after_oldest_peer && !open.journal.empty()) {
-    wire::Open the_node;
-    CO_TRY(co_await do_open(seams, address, std::move(the_node)));
-  }
+      copy != nullptr && !copy->is_after_oldest_peer)
+    co_return fail(peer_is_too_old("the journal node " + address));
   co_return kj::mv(connection);
 }
 

@@ -1,6 +1,5 @@
 // Asks a node whether its copy would serve and vote after a restart (protocol R141). The question
-// is a read of the image of txid 0, which never exists. So a node of release 0.8.0 refuses it with
-// kNotFound, and has no other trouble with it.
+// is a read of the image of txid 0, which never exists.
 //
 // Threads: the event loop's.
 #pragma once
@@ -20,7 +19,7 @@ inline bool asks_about_start(const wire::OpenReadImage& request) {
 }
 
 // Errors: kDamaged: the copy has lost files or frames. kBusy: its files were restored from a copy,
-// and its tail is unknown. kNotFound: the node has release 0.8.0. And those of open_connection().
+// and its tail is unknown. And those of open_connection().
 Task<Result<void>> ask_about_start(Seams seams, std::string address, JournalIdentity journal,
                                    std::chrono::nanoseconds patience);
 

@@ -77,7 +77,7 @@ struct CopyState {
   std::uint32_t level = 0;  // the highest level of a log that this node reads
   TxId incoming;  // the last one that a pull has written beside the log; it only shows progress
   IncomingImage image;
-  // False for a node of 0.8.0 or before. Only its NodeFacts tell which of the two it is.
+  // False for a node of 0.8.0 or before. Such a node is refused (R46).
   bool is_after_oldest_peer = true;
 
   LogPosition end() const { return branches.empty() ? committed : branches.back(); }
@@ -149,7 +149,7 @@ struct ProgramInfo {
   bool can_clear_residue = false;     // its records have unions, and it follows protocol R100
   std::vector<std::string> warnings{};  // a slow apply(), or a transaction that was skipped
 
-  // False in the heartbeat object of an Engine of 0.8.0, and in those that older releases left.
+  // False in the heartbeat object that an Engine before 0.9.0 has left.
   bool is_told() const { return newest > 0; }
   bool operator==(const ProgramInfo&) const = default;
 };

@@ -97,14 +97,6 @@ TEST_F(ToolProcessTest, wrong_usage_is_status_two_and_one_line) {
   }
 }
 
-TEST_F(ToolProcessTest, an_old_flag_gets_an_error_that_names_the_new_flag) {
-  for (const char* arguments : {"ha set --lease 3s", "journal format --lease=3s"}) {
-    const Ended ended = run(std::string(arguments) + " --journal quorum://127.0.0.1:1/rm");
-    EXPECT_EQ(ended.exit_status, kExitUsage) << arguments;
-    EXPECT_THAT(ended.problems, HasSubstr("write --election-timeout")) << arguments;
-  }
-}
-
 TEST_F(ToolProcessTest, the_commands_for_replicas_reach_an_engine) {
   const std::string journal = "file://" + write_nights(1) + "/journal";
   NightLog nights;

@@ -46,7 +46,7 @@ ReplicaFindings count_only_tried(ReplicaFindings found, const ReplicaFindings& f
 Task<void> ClusterSurvey::begin() {
   while (!watch_->has_heard_all()) co_await watch_->when_news();
   first_ = watch_->findings();
-  if (!kind_of(journal_).traits().has_nodes && (first_.engine || !first_.replicas.empty())) {
+  if (!kind_of(journal_).traits().has_nodes && !first_.replicas.empty()) {
     lacks_image_ = co_await lacks_start_image(seams_, journal_);
     tasks_.add(wait_for_image());
   }

@@ -91,7 +91,7 @@ void print_table(TextSink& out, const ReplicaFindings& findings) {
 
 // Work that goes well takes no line.
 void print_work(TextSink& out, const ReplicaFindings& findings) {
-  const bool is_written = findings.hearing > 0 || findings.engine;
+  const bool is_written = findings.hearing > 0;
   for (const WorkFinding& work : findings.background()) {
     const bool is_unknown = work.verdict == WorkVerdict::kUnknown && is_written;
     if (!work.needs_care() && !is_unknown) continue;
@@ -196,8 +196,7 @@ void print_replica_metrics(TextSink& out, const ReplicaFindings& findings) {
   PrometheusWriter metrics;
   metrics.family("varve_journal_writer_connected", "gauge",
                  "1 while a writer of the promised epoch is connected.");
-  const bool is_written =
-      findings.hearing >= majority_of(findings.configuration) || findings.engine;
+  const bool is_written = findings.hearing >= majority_of(findings.configuration);
   metrics.sample({{"journal", findings.journal}}, std::uint64_t{is_written ? 1u : 0u});
   // A replica that has restarted may be there twice.
   std::map<std::string, bool> fit;

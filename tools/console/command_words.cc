@@ -137,8 +137,6 @@ Error unknown_option(const CommandHelp& command, const std::string& name) {
   Words names;
   for (const OptionHelp& option : command.options)
     if (!option.hidden) names.push_back(option.names.back());
-  if (name == "--lease" && std::ranges::count(names, "--election-timeout") != 0)
-    return wrong_usage(command, "--lease has a new name: write --election-timeout");
   const auto near = name_meant(name, names);
   return wrong_usage(command, fmt::format("there is no option {}{}", name,
                                           near ? "; did you mean " + *near + "?" : ""));

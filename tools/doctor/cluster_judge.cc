@@ -235,7 +235,7 @@ void judge_upgrade(const ClusterState& state, Diagnosis& out) {
 
 void judge_background(const ClusterState& state, Diagnosis& out) {
   const ReplicaFindings& found = state.found;
-  if (found.hearing == 0 && !found.engine) return;
+  if (found.hearing == 0) return;
   for (const WorkFinding& work : found.background()) out.background(state.subject, work);
 }
 

@@ -264,8 +264,7 @@ Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferO
 Task<std::optional<Error>> find_ending(Seams seams, JournalUrl url, const ReplicaFindings& found) {
   if (gone_to(found.configuration)) co_return objection_to_home(found.journal, found.configuration);
   // Only a journal without nodes has this reason. A store that does not answer is not asked again.
-  if (!found.no_leader || found.engine || found.no_leader->code() == ErrorCode::kIo)
-    co_return std::nullopt;
+  if (!found.no_leader || found.no_leader->code() == ErrorCode::kIo) co_return std::nullopt;
   const TransferOptions options;
   const Result<JournalEnding> ending = co_await look_at_ending(seams, url, options);
   if (!ending || ending->state == EndingState::kOpen) co_return std::nullopt;

@@ -149,7 +149,7 @@ TEST_F(DirectoryReplicas, images_in_a_directory_that_only_the_program_knows_are_
   EXPECT_THAT(doctor(), AllOf(HasSubstr("the log begins after"), Not(HasSubstr("problem "))));
 }
 
-// So it is during an upgrade, while an Engine of 0.8.0 writes.
+// A command writes no heartbeat either.
 TEST_F(DirectoryReplicas, a_writer_without_a_heartbeat_is_not_taken_for_no_leader) {
   start_leader(kShared);
   start(1);

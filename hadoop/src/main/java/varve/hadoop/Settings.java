@@ -112,9 +112,6 @@ final class Settings {
 
   /** Whether an open may make the journal. A move is an operator's order, and a start is none. */
   boolean creates() {
-    if (!text("format-if-empty", "").isEmpty()) {
-      throw wrong("format-if-empty", "is gone: use " + PREFIX + "create-if-missing");
-    }
     return choice("create-if-missing", "" + isMove, "" + !isMove).equals("true");
   }
 
