@@ -37,7 +37,7 @@ struct ProgramVersion @0xe9b2745d03c6f1a8 {  # level 4
 struct Configuration @0xf7b8d2e3a4c51933 {
   txid @0 :UInt64;               # of the record; 0: made at format
   members @1 :List(Member);
-  minCopies @2 :UInt32;          # data nodes that must hold a frame before it is committed; 0: a majority of the voters
+  minCopies @2 :UInt32;          # reserved; each value but 0 is refused
   pauseSeconds @3 :UInt32;       # for so long no replica stands by itself, counted from when it hears of this; 0: they do
   pausedAt @4 :UInt64;           # a txid that was committed when the pause was ordered: tells one pause from another
   level @5 :UInt32;              # of the log: no kind, flag or section of a higher one is written; 0 is level 1
@@ -97,6 +97,6 @@ struct Member @0x8c3d5e7f9a1b2c44 {
   enum Role @0x9e8d7c6b5a493755 {
     voter @0;
     learner @1;
-    witness @2;
+    witness @2;  # reserved, and refused
   }
 }

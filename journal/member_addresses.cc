@@ -13,8 +13,7 @@ std::vector<std::string> member_addresses(const std::string& configuration, Uuid
   const auto decoded = decode_configuration(as_bytes(configuration));
   if (!decoded) return addresses;
   for (const Member& member : decoded->members)
-    if (member.disk != except && member.role != MemberRole::kWitness && !is_directory(member))
-      addresses.push_back(member.address);
+    if (member.disk != except && !is_directory(member)) addresses.push_back(member.address);
   return addresses;
 }
 

@@ -34,7 +34,6 @@ capnp::Text::Reader whole(const std::string& text) {
 // Empty texts and lists are left out: one value, one encoding.
 void fill(schema::Configuration::Builder builder, const Configuration& configuration) {
   builder.setTxid(configuration.txid.value);
-  builder.setMinCopies(configuration.min_copies);
   builder.setPauseSeconds(configuration.pause_seconds);
   builder.setPausedAt(configuration.paused_at.value);
   builder.setLevel(configuration.level);
@@ -59,9 +58,6 @@ void fill(schema::Configuration::Builder builder, const Configuration& configura
       case MemberRole::kLearner:
         members[i].setRole(schema::Member::Role::LEARNER);
         break;
-      case MemberRole::kWitness:
-        members[i].setRole(schema::Member::Role::WITNESS);
-        break;
     }
   }
 }
@@ -77,7 +73,7 @@ Result<MemberRole> value_of(schema::Member::Role role) {
     case schema::Member::Role::LEARNER:
       return MemberRole::kLearner;
     case schema::Member::Role::WITNESS:
-      return MemberRole::kWitness;
+      break;  // reserved
   }
   return fail(ErrorCode::kDamaged,
               fmt::format("a member's role is {}, which this version does not know",
@@ -85,9 +81,16 @@ Result<MemberRole> value_of(schema::Member::Role role) {
 }
 
 Result<Configuration> value_of(schema::Configuration::Reader reader) {
-  Configuration configuration{TxId{reader.getTxid()},     {},
-                              reader.getMinCopies(),      reader.getPauseSeconds(),
-                              TxId{reader.getPausedAt()}, reader.getLevel()};
+  // The field is reserved. A writer that ignored it would commit with too few copies.
+  if (reader.getMinCopies() != 0)
+    return fail(ErrorCode::kDamaged,
+                fmt::format("a commit is to need {} copies, which this version does not support",
+                            reader.getMinCopies()));
+  Configuration configuration{TxId{reader.getTxid()},
+                              {},
+                              reader.getPauseSeconds(),
+                              TxId{reader.getPausedAt()},
+                              reader.getLevel()};
   configuration.lease_ms = reader.getLeaseMs();
   configuration.ballot = {reader.getBallotLow(), reader.getBallotHigh()};
   configuration.only = {reader.getOnlyLow(), reader.getOnlyHigh()};
@@ -183,8 +186,6 @@ std::string_view to_string(MemberRole role) {
       return "voter";
     case MemberRole::kLearner:
       return "learner";
-    case MemberRole::kWitness:
-      return "witness";
   }
   return "unknown";
 }

@@ -12,7 +12,7 @@
 
 namespace varve {
 
-enum class MemberRole : std::uint8_t { kVoter, kLearner, kWitness };
+enum class MemberRole : std::uint8_t { kVoter, kLearner };
 std::string_view to_string(MemberRole role);
 
 struct Member {
@@ -25,8 +25,6 @@ struct Member {
 struct Configuration {
   TxId txid;  // of the record; 0: made at format
   std::vector<Member> members;
-  // Data nodes that must hold a frame before it is committed; 0: a majority of the voters.
-  std::uint32_t min_copies = 0;
   // For so long no replica stands by itself, counted from when it hears of this; 0: they do.
   std::uint32_t pause_seconds = 0;
   TxId paused_at;           // committed when the pause was ordered: tells one pause from another

@@ -121,7 +121,6 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.lineage = begun->lineage;
     request.start = begun->start;
   } else {
-    configuration.min_copies = plan.min_copies;
     configuration.level = kChecksumLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(

@@ -19,7 +19,6 @@ struct FormatPlan {
   Uuid namespace_id;  // nil: drawn
   std::uint64_t lineage = 0;
   LogPosition start;  // txid 0: a new history
-  std::uint32_t min_copies = 0;
   std::chrono::milliseconds lease{0};  // 0: it is not set
 };
 

@@ -71,7 +71,6 @@ void Arbiter::end_of_reign() {
   const Ballot before = followed();
   of_writer_.reset();
   swept_at_.reset();
-  obstacle_.clear();
   if (followed() != before) look_is_due_ = true;
   if (look_is_due_) hurry_.raise();
 }
@@ -170,7 +169,6 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
 }
 
 std::string Arbiter::problem_of(const Ballot& ballot, const BallotFinding& found) const {
-  if (found.state == ArbiterState::kIdle) return obstacle_;
   if (found.state == ArbiterState::kMissing)
     return fmt::format(
         "the arbiter {} does not have the tie-breaker record {}, so neither {} nor {} can continue "
@@ -183,12 +181,6 @@ std::string Arbiter::problem_of(const Ballot& ballot, const BallotFinding& found
       "{} continued alone, and the copy on {} may lack acknowledged transactions: start that node "
       "if it is down; if its disk is lost for good, see `varve recover --new-lineage`",
       ballot.voters[winner].address, ballot.voters[1 - winner].address);
-}
-
-void Arbiter::set_obstacle(std::string obstacle) {
-  if (std::exchange(obstacle_, std::move(obstacle)) != obstacle_ &&
-      view_.state == ArbiterState::kIdle)
-    note(ballot_of(Configuration(), Uuid()), BallotFinding());
 }
 
 // --- Asking for a verdict ---

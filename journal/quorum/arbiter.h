@@ -71,8 +71,6 @@ class Arbiter {
   // for each `record`. Precondition: the writer of `epoch` has committed its configuration, whose
   // txid is `record`.
   void remove_spent(Epoch epoch, TxId record);
-  // Sets the reason, shown in view(), why the writer creates no ballot. Empty: nothing prevents it.
-  void set_obstacle(std::string obstacle);
 
  private:
   Ballot ballot_of(const Configuration& configuration, Uuid id) const;
@@ -107,7 +105,6 @@ class Arbiter {
   bool sweep_failed_ = false;               // sweep() is repeated after the next poll
   Uuid unnamed_;                            // the newest ballot of make(), until a record names it
   std::set<std::pair<Uuid, Uuid>> asking_;  // the requests in flight, as (ballot, disk)
-  std::string obstacle_;
   wire::ArbiterView view_;
   RecurringFailure failure_;  // of the calls to the store
   BallotVerdict verdict_;

@@ -145,12 +145,6 @@ Task<bool> BallotKeeper::frame_next_record() {
 
 Task<Uuid> BallotKeeper::make_ballot(Configuration pair) {
   if (arbiter_ == nullptr || !is_pair(pair)) co_return Uuid();
-  std::string obstacle;
-  if (pair.min_copies > 1)
-    obstacle = fmt::format("the arbiter is not used: this journal needs {} copies of each frame",
-                           pair.min_copies);
-  arbiter_->set_obstacle(obstacle);
-  if (!obstacle.empty()) co_return Uuid();
   const Result<Uuid> made = co_await arbiter_->make_ballot(pair, log_.epoch());
   co_return made.value_or(Uuid());
 }

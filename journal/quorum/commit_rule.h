@@ -12,16 +12,14 @@ namespace varve {
 std::size_t voters_of(const Configuration& configuration);
 // How many voters are a majority of this configuration.
 std::size_t majority_of(const Configuration& configuration);
-// How many data nodes must hold a frame before it is committed.
-std::size_t copies_needed(const Configuration& configuration);
 
 struct Acknowledgement {
   MemberRole role = MemberRole::kVoter;
   TxId txid;  // the highest that this member has proved in this reign; 0: none
 };
 
-// The highest txid that a majority of the voters has acknowledged, and copies_needed() data voters;
-// 0: none. One entry for each member.
+// The highest txid that a majority of the voters has acknowledged; 0: none. One entry for each
+// member.
 TxId acknowledged_by_majority(const Configuration& configuration,
                               std::vector<Acknowledgement> acknowledgements);
 

@@ -328,8 +328,7 @@ std::vector<std::string> MemberDirectory::addresses() const {
   const Configuration& newest =
       writer_knows_better() ? writer_->configuration() : newest_.configuration();
   for (const Member& member : newest.members)
-    if (member.role != MemberRole::kWitness && !is_directory(member) &&
-        std::ranges::find(all, member.address) == all.end())
+    if (!is_directory(member) && std::ranges::find(all, member.address) == all.end())
       all.push_back(member.address);
   if (all.empty())
     for (const auto& [address, problem] : problems_) all.push_back(address);

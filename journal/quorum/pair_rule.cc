@@ -15,10 +15,8 @@ std::vector<Uuid> voting_disks(const Configuration& configuration) {
 }
 
 bool is_pair(const Configuration& configuration) {
-  const std::vector<Member>& members = configuration.members;
   const std::vector<Uuid> disks = voting_disks(configuration);
-  return disks.size() == 2 && disks[0] != disks[1] &&
-         std::ranges::count(members, MemberRole::kWitness, &Member::role) == 0;
+  return disks.size() == 2 && disks[0] != disks[1];
 }
 
 bool has_ballot(const Configuration& configuration) {

@@ -161,9 +161,7 @@ std::size_t QuorumMembers::live_voters(const Configuration& configuration) const
 std::vector<const MemberReplication*> QuorumMembers::sources_for(Uuid disk) const {
   std::vector<const MemberReplication*> sources;
   for (const auto& member : members_) {
-    if (member->member().disk == disk || member->member().role == MemberRole::kWitness ||
-        !member->streaming())
-      continue;
+    if (member->member().disk == disk || !member->streaming()) continue;
     if (member->acknowledged().txid >= log_.window().base().txid) sources.push_back(member.get());
   }
   return sources;

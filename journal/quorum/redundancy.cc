@@ -94,12 +94,11 @@ bool Redundancy::is_pair_with_arbiter() const {
 std::optional<std::string> Redundancy::why_it_stops() const {
   const std::vector<Member> left = voters_that_are(*this, true);
   const std::size_t voters = voters_of(configuration);
-  const std::size_t needed =
-      std::max<std::size_t>(majority_of(configuration), configuration.min_copies);
+  const std::size_t needed = majority_of(configuration);
   if (left.size() >= needed) return std::nullopt;
   if (const Member* alone = lone_copy())
     return fmt::format("only {} has all transactions", alone->address);
-  if (voters != 2 || left.empty() || configuration.min_copies > 1)
+  if (voters != 2 || left.empty())
     return fmt::format("{} of {} voters would be left, and a commit needs {}", left.size(), voters,
                        needed);
   const Member& survivor = left.front();

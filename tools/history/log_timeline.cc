@@ -27,7 +27,6 @@ std::string configuration_in_words(const Configuration& configuration) {
     if (value > 0) text += fmt::format(sentence, std::as_const(value));
   };
   add(configuration.alone_since.value, " One copy is alone since txid {}.");
-  add(configuration.min_copies, " A commit needs {} of the copies.");
   add(configuration.level, " The log has feature version {}.");
   add(configuration.lease_ms, " The election timeout is {} ms.");
   if (configuration.pause_seconds > 0)

@@ -14,7 +14,7 @@ namespace {
 void print(const Configuration& configuration, JsonWriter& json) {
   json.begin_object();
   json.field("txid", configuration.txid.value);
-  json.field("min_copies", configuration.min_copies);
+  json.field("min_copies", std::uint64_t{0});  // reserved; scripts may read the key
   if (configuration.pause_seconds > 0) json.field("pause_seconds", configuration.pause_seconds);
   if (configuration.lease_ms > 0) json.field("lease_ms", configuration.lease_ms);
   if (!configuration.ballot.is_nil()) json.field("ballot", to_hex(configuration.ballot));

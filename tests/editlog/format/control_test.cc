@@ -1,10 +1,12 @@
 #include "editlog/format/control.h"
 
+#include <capnp/message.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstring>
 
+#include "editlog/control.capnp.h"
 #include "tests/editlog/frame_source.h"
 
 namespace varve {
@@ -14,7 +16,7 @@ Configuration a_configuration() {
   return {TxId{12},
           {{Uuid{1, 2}, "host-a:8485", MemberRole::kVoter},
            {Uuid{3, 4}, "", MemberRole::kLearner},
-           {Uuid{5, 6}, "host-w:8485", MemberRole::kWitness}},
+           {Uuid{5, 6}, "host-w:8485", MemberRole::kVoter}},
           2};
 }
 SegmentStart a_segment_start() {
@@ -71,6 +73,20 @@ TEST(Control, a_list_of_nothing_that_claims_to_be_long_is_refused) {
   const std::uint32_t count = 4u << 20;  // in the list's tag, above two bits
   std::memcpy(bytes.data() + 16, &count, sizeof(count));
   EXPECT_EQ(decode_configuration(as_bytes(bytes)).error().code(), ErrorCode::kDamaged);
+}
+
+TEST(Control, a_configuration_that_uses_a_reserved_field_is_refused) {
+  const auto is_read = [](std::uint32_t min_copies, schema::Member::Role role) {
+    capnp::MallocMessageBuilder message;
+    auto root = message.initRoot<schema::Configuration>();
+    root.setMinCopies(min_copies);
+    root.initMembers(1)[0].setRole(role);
+    const kj::Array<capnp::word> words = capnp::canonicalize(root.asReader());
+    return decode_configuration(std::as_bytes(std::span(words.begin(), words.size()))).has_value();
+  };
+  EXPECT_TRUE(is_read(0, schema::Member::Role::LEARNER));
+  EXPECT_FALSE(is_read(2, schema::Member::Role::LEARNER));
+  EXPECT_FALSE(is_read(0, schema::Member::Role::WITNESS));
 }
 
 TEST(Control, same_value_same_bytes_in_whole_words) {

@@ -44,9 +44,9 @@ class CopyOfLog : public LogFixture {
     auto reader = take(world_.wait(log_->read_durable(from)));
     return read_on(*reader);
   }
-  FramePtr configuration(std::uint32_t copies) {
+  FramePtr configuration(std::uint32_t pause_seconds) {
     configuration_.txid = source_.end().txid.next();
-    configuration_.min_copies = copies;
+    configuration_.pause_seconds = pause_seconds;
     return source_.seal(FrameKind::kConfiguration, false, {encode(configuration_)});
   }
   FramePtr segment_start_with_configuration() {

@@ -13,7 +13,7 @@ class RestartedLog : public CopyOfLog {
  protected:
   static LogStart start_at(std::uint64_t txid) {
     Configuration configuration;
-    configuration.min_copies = 7;
+    configuration.pause_seconds = 7;
     return {{TxId{txid}, Epoch{4}, Digest{1, txid}}, encode(configuration)};
   }
   void restart(LogStart start) {
