@@ -15,12 +15,11 @@ namespace varve {
 
 // A log that has named a ballot has at least this level (docs/internals/protocol.md, R66).
 inline constexpr std::uint32_t kBallotLevel = 3;
-// Each release that may run beside this one reads this level. The leader of a quorum raises an
-// older log to it when its term begins.
-inline constexpr std::uint32_t kBaseLevel = 5;
-// Brings checksums, the names of submitters, and the new rules of the maps. A new journal begins at
-// this level, and an operator raises any other.
+// Brings checksums, the names of submitters, and the new rules of the maps.
 inline constexpr std::uint32_t kChecksumLevel = 6;
+// Each release that may run beside this one reads this level. A leader raises an older log to it
+// when its term begins.
+inline constexpr std::uint32_t kBaseLevel = kChecksumLevel;
 
 // The highest that this version reads.
 std::uint32_t newest_level();

@@ -180,8 +180,8 @@ inline detail::MachineHooks& detail::MachineHooks::of(const StateMachine& machin
 }
 
 // For apply(): the name in the certificate of the transaction's submitter, as the log has it. The
-// name is empty without TLS, for a replica's own process, for an expiry, in a query, and before the
-// log has feature version 6.
+// name is empty without TLS, for a replica's own process, for an expiry, in a query, and in the
+// replay of a log from before feature version 6.
 std::string submitter_of(const StateMachine& machine);
 
 }  // namespace varve

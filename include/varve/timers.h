@@ -67,8 +67,8 @@ class Timers {
   ~Timers();
 
   // These two replace the key's timer, and return true. They throw std::invalid_argument when the
-  // key, the duration or the time is out of range. Before the log has feature version 6 they return
-  // false instead, because stored logs must replay as they did.
+  // key, the duration or the time is out of range. In the replay of a log from before feature
+  // version 6 they return false instead, because stored logs must replay as they did.
   //
   // A lease is due when a leader could take renewals for the whole duration, and got no renewal.
   // Time without a leader does not count: a new term gives each lease its duration and one election

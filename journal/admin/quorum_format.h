@@ -18,7 +18,7 @@ namespace varve {
 struct FormatPlan {
   Uuid namespace_id;  // nil: drawn
   std::uint64_t lineage = 0;
-  LogPosition start;  // txid 0: a new history
+  LogPosition start;                   // txid 0: a new history
   std::chrono::milliseconds lease{0};  // 0: it is not set
 };
 

@@ -173,7 +173,6 @@ void ServingReplica::announce() {
 // Even while this replica leads, its own transactions go through the submitter, on an in-memory
 // connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
-  users_queue_.keeps_names = true;  // the leader decides whether its log can have them
   lines_ = kj::heap<ReplicaConnections>(seams_, journal_);
   submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
                                    [this](TxId txid) { return core_.shows(txid); });

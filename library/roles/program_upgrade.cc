@@ -63,13 +63,9 @@ Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
 }
 
 Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
-  if (level >= kChecksumLevel) CO_TRY(co_await log_.begin_new_rules());
-  queue_.keeps_names = !program_.facts().has_old_rules();
-  level_ = std::max(level, program_.facts().has_old_rules() ? kBaseLevel : kChecksumLevel);
-  if (program_.facts().has_old_rules())  // no warning, because each rolling upgrade passes here
-    seams_.log(LogLevel::kInfo,
-               "the log is below feature version 6, so it has no checksums, and the maps keep the "
-               "results of 0.8.0: when you need no rollback, run `varve ha finalize-upgrade`");
+  // The writer of a quorum has raised the configuration already. The record comes second (R46).
+  CO_TRY(co_await log_.begin_new_rules());
+  level_ = std::max(level, kBaseLevel);
   queue_.set_gate(program_.gate());
   if (!program_.has_transactions() && program_.version() < program_.versions().newest)
     CO_TRY(co_await begin_new_log());
@@ -195,9 +191,6 @@ Task<Result<std::string>> ProgramUpgrade::raise_level(bool force) {
     co_return fail(ErrorCode::kRefused, fmt::format("{}: {}", stays, fmt::join(older, "; ")));
   const Result<void> raised = co_await log_.writer().raise_level(level);
   if (!raised) co_return fail(raised.error().within(stays));
-  // Each reader knows names by now. They begin first, so that the new rules see each of them.
-  queue_.keeps_names = true;
-  CO_TRY(co_await log_.begin_new_rules());
   level_ = level;
   co_return fmt::format(
       "the log has feature version {} now; a release that reads only lower feature versions cannot "

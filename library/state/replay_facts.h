@@ -21,7 +21,7 @@ class ReplayFacts {
  public:
   // The record of the section.
   struct Sums {
-    std::uint64_t level = kBaseLevel;
+    std::uint64_t level = kChecksumLevel - 1;
     std::uint64_t inputs = 0;  // of the transactions, their txids and times, and which were skipped
     std::uint64_t reply_codes = 0;
     std::uint64_t replies = 0;

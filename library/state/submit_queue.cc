@@ -92,7 +92,6 @@ bool SubmitQueue::submit(Submission submission, Engine::Completion& done, Full f
   const Epoch reign = submission.reign;
   const bool is_numbered = id != nullptr;
   std::string_view name = submission.peer != nullptr ? *submission.peer : submission.forwarded_name;
-  if (!keeps_names.load(std::memory_order_relaxed)) name = {};
   if (!unfit) unfit = refusal_of_size(bytes_in_frame(transaction.size(), is_numbered, {}));
   if (!unfit) unfit = refusal_of_name(name, bytes_in_frame(transaction.size(), is_numbered, name));
   const bool may_be_repeat = is_numbered && is_valid(*id);

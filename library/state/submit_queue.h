@@ -147,8 +147,6 @@ class SubmitQueue {
   // True within the completion of a transaction that an earlier submission has committed (U19).
   // Whoever calls the completion sets it. Committed has no such field, because programs unpack it.
   bool tells_repeat = false;
-  // The frames get the names of the submitters. A leader's need feature version 6 for that.
-  std::atomic<bool> keeps_names{false};
   // Notes when each transaction was submitted. It must live until close().
   std::atomic<const Clock*> clock = nullptr;
   // See ApplyCost. No new batch has more transactions.

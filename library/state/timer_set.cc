@@ -128,13 +128,11 @@ void TimerSet::expire(const Expiry::Due& due, bool is_skipped) {
 }
 
 Result<void> TimerSet::renew(const std::string& key) {
-  const bool is_in_apply = ApplyScope::is_on_this_thread(machine_);
-  if (!is_in_apply || has_old_rules(machine_)) {
+  if (!ApplyScope::is_on_this_thread(machine_)) {
     const std::scoped_lock lock(mutex_);
-    Result<void> renewed = counter_ != nullptr ? counter_->renew(key)
-                                               : fail(ErrorCode::kNotActive,
-                                                      "not renewed: this replica does not lead");
-    if (!is_in_apply) return renewed;
+    if (counter_ == nullptr)
+      return fail(ErrorCode::kNotActive, "not renewed: this replica does not lead");
+    return counter_->renew(key);
   }
   const auto timer = map_.find(key);  // R117
   if (!timer || !timer->isLeaseMs())

@@ -188,17 +188,16 @@ TEST_F(GoldenProgram, R151_a_log_of_0_8_0_replays_by_the_old_rules) {
   for (const auto& [verb, result] : logs) {
     std::filesystem::remove_all(data_);
     copy("b2a65316/" + verb);
-    for (const bool finalizes : {true, false}) {  // the second start has a log of both versions
+    for (int start = 0; start < 2; ++start) {  // the second start has a log of both versions
       std::filesystem::remove_all(data_ + "/images");
       old_rules::Items state;
       const auto engine = Engine::open(options_, state).value();
-      EXPECT_TRUE(!finalizes || engine->finalize_upgrade()) << verb;
       engine->inspect([&, &expected = result] { EXPECT_EQ(state.text(), expected); });
     }
   }
 }
 
-TEST_F(GoldenProgram, R151_the_new_rules_begin_when_the_upgrade_is_finalized) {
+TEST_F(GoldenProgram, R151_the_new_rules_begin_with_the_first_term_of_this_release) {
   copy("b2a65316/turned_page");
   old_rules::Items state;
   const auto engine = Engine::open(options_, state).value();
@@ -208,27 +207,22 @@ TEST_F(GoldenProgram, R151_the_new_rules_begin_when_the_upgrade_is_finalized) {
     engine->inspect([&] { text = state.text(); });
     return is_done ? text : "refused; " + text;
   };
-  EXPECT_EQ(text_after("nested"), "1=-29 2=25 3=160 ");
-  ASSERT_TRUE(engine->finalize_upgrade());
   for (const char* verb : {"nested", "move", "turned_page"})
-    EXPECT_EQ(text_after(verb), "refused; 1=-29 2=25 3=160 ") << verb;
-  EXPECT_EQ(text_after("wide_key"), "1=-29 2=25 3=160 ");
-  EXPECT_EQ(text_after("loop"), "1=-19 2=35 3=160 ");
+    EXPECT_EQ(text_after(verb), "refused; 1=1 2=25 3=160 ") << verb;
+  EXPECT_EQ(text_after("wide_key"), "1=1 2=25 3=160 ");
+  EXPECT_EQ(text_after("loop"), "1=11 2=35 3=160 ");
   EXPECT_EQ(text_after("has_more"), "");
 }
 
-TEST_F(GoldenProgram, each_term_asks_to_finalize_while_the_old_rules_hold) {
-  copy("b2a65316/turned_page");
-  std::atomic<int> requests = 0;
-  options_.log = [&requests](LogLevel /*level*/, std::string_view line) {
-    if (line.contains("run `varve ha finalize-upgrade`")) ++requests;
-  };
-  for (int start = 0; start < 2; ++start) {
-    old_rules::Items state;
-    const auto engine = Engine::open(options_, state).value();
-    EXPECT_EQ(requests, 1);
-    EXPECT_TRUE(engine->finalize_upgrade());
-  }
+TEST_F(GoldenProgram, R46_a_key_keeps_its_promise_on_a_log_of_0_8_0) {
+  copy("b2a65316/loop");
+  old_rules::Items state;
+  const auto engine = Engine::open(options_, state).value();
+  const SubmissionId key{{Uuid{6, 6}, kBirthOfKey}, 1};
+  ASSERT_TRUE(engine->submit(key, crew::request("wide_key", "", 8)).get());
+  const Result<Committed> other = engine->submit(key, crew::request("wide_key", "", 9)).get();
+  ASSERT_FALSE(other);
+  EXPECT_EQ(other.error().code(), ErrorCode::kOutOfOrder);
 }
 
 TEST_F(GoldenProgram, level_6_has_names_checksums_keys_and_a_skip) {

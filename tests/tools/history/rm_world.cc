@@ -132,7 +132,7 @@ TxId RmWorld::end_with_each_kind_of_record(TxId skipped) {
   append(FrameKind::kCheckpointMark, CheckpointMark{"rm9"});
   Configuration next = decode_configuration(as_bytes(journal->configuration())).value();
   next.txid = writer->end().txid.next();
-  next.level = kBaseLevel;
+  next.level = 5;
   next.lease_ms = 1500;
   append(FrameKind::kConfiguration, next);
   append(FrameKind::kSkip,
