@@ -47,6 +47,7 @@ std::vector<OtherNode> MemberWatch::look(const NodeStatus& status) {
     other.since_wall_us = seen.since_wall_us;
     other.problem = seen.problem;
     other.verdict = seen.verdict;
+    other.led_journal = seen.led_journal;
     if (seen.journals)
       for (const std::string& journal : journals)
         if (!seen.journals->contains(journal)) other.missing.push_back(journal);
@@ -74,6 +75,7 @@ Task<void> MemberWatch::ask(std::string address, std::string journal, Uuid names
   bool refused = false;
   std::string problem;
   std::string verdict;
+  bool hears_writer = false;
   std::optional<std::set<std::string>> journals;
   kj::Own<NodeConnection> connection = kj::mv(seen_[address].connection);
   const std::chrono::nanoseconds began = seams_.clock.now();
@@ -106,6 +108,7 @@ Task<void> MemberWatch::ask(std::string address, std::string journal, Uuid names
     problem = answers ? "" : answer.error().text();
     const auto* call = answers ? std::get_if<wire::RollCall>(&*answer) : nullptr;
     if (call != nullptr) verdict = call->verdict.value_or("");
+    hears_writer = call != nullptr && !call->copy.writer_alive.empty();
     if (call == nullptr ||
         is_another_node(call->copy.configuration.bytes, address, call->copy.disk))
       connection = nullptr;
@@ -117,6 +120,7 @@ Task<void> MemberWatch::ask(std::string address, std::string journal, Uuid names
   seen.answers = answers;
   seen.problem = std::move(problem);
   seen.verdict = std::move(verdict);
+  seen.led_journal = hears_writer ? journal : std::string();
   seen.connection = kj::mv(connection);
   seen.journals = std::move(journals);
   seen.ask_again_at = seams_.clock.now() + (refused ? kPauseWhenRefused : kPause);

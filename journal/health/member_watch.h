@@ -40,6 +40,7 @@ class MemberWatch {
     std::chrono::nanoseconds fresh_until{0};
     std::string problem;
     std::string verdict;
+    std::string led_journal;
     kj::Own<NodeConnection> connection;  // null: there is none, or a request is using it
     // All journals that the node serves. A node names them only when it has no copy of the journal
     // that it was asked for.

@@ -37,6 +37,8 @@ void note_unusable_answers(ReplicaFindings& findings) {
       findings.problems.push_back(
           fmt::format("{} answers with the disk of member {}", node.address, owner->address));
       if (findings.swapped_disk.empty()) findings.swapped_disk = findings.problems.back();
+    } else if (node.state && node.state->removed && !node.member) {
+      findings.problems.push_back(node.address + " is not ready: it was removed from the members");
     }
   }
   for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kNotFound}) {

@@ -194,6 +194,13 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
                  is_replica_ ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
 }
 
+bool ReplicaConnections::can_submit_to(Uuid replica) const {
+  return std::ranges::any_of(lines_, [&](const Line& line) {
+    return is_of_journal(line) && line.standing->replica == replica &&
+           line.is_for(Purpose::kSubmit);
+  });
+}
+
 bool ReplicaConnections::passes_calls(std::uint64_t connection) const {
   const auto line = std::ranges::find(lines_, connection, &Line::connection);
   return !is_replica_ && line != lines_.end() && is_of_journal(*line) &&
@@ -318,6 +325,8 @@ bool ReplicaConnections::may_be_balancer(const Line& line) const {
 bool ReplicaConnections::is_astray(const Line& line) const {
   if (!line.standing || line.is_self || line.listed.empty()) return false;
   const auto lists_it = [&line](const Line& one) {
+    // No list gives the own replica a line, because the line in memory leads there.
+    if (one.is_self) return one.standing && one.standing->replica == line.standing->replica;
     return std::ranges::count(one.listed, line.standing->replica) > 0;
   };
   if (lists_it(line) || !knowledge().has_directory) return false;
@@ -329,7 +338,7 @@ bool ReplicaConnections::needs_another_replica(const Line& line) {
   if (!may_be_balancer(line)) return false;
   const bool needs_leader = waits_since_[static_cast<std::size_t>(Waiter::kSubmitter)] ||
                             (waits_since(Waiter::kCaller) && !passes_calls(line.connection)) ||
-                            waits_since_[static_cast<std::size_t>(Waiter::kLeaderSeeker)];
+                            waits_since(Waiter::kLeaderSeeker) || waits_since(Waiter::kReadiness);
   return !leader() && (line.wants_another || (needs_leader && line.is_for(Purpose::kSubmit)));
 }
 

@@ -41,8 +41,15 @@ class ReplicaConnections {
   using Connect = std::function<kj::Promise<kj::Own<kj::AsyncIoStream>>()>;
 
   enum class Purpose : std::uint8_t { kSubmit, kQuery };
-  enum class Waiter : std::uint8_t { kSubmitter, kQuerier, kLeaderSeeker, kCaller, kWatcher };
-  static constexpr std::size_t kWaiters = 5;
+  enum class Waiter : std::uint8_t {
+    kSubmitter,
+    kQuerier,
+    kLeaderSeeker,
+    kCaller,
+    kWatcher,
+    kReadiness
+  };
+  static constexpr std::size_t kWaiters = 6;
 
   // A connected replica, which need not be the leader. The references are valid until the next turn
   // of the loop.
@@ -101,6 +108,8 @@ class ReplicaConnections {
 
   // Of the replicas that claim to lead, returns the one with the newest term.
   std::optional<Leading> leader();
+  // Whether that replica has answered on an open connection that takes transactions.
+  bool can_submit_to(Uuid replica) const;
   // The leader. For a client that does not hear one, the standbys that pass calls on (Q10).
   std::vector<Leading> taking_calls();
   // Whether this connection leads to such a standby.

@@ -5,6 +5,9 @@
 // A port is at fault when its replica reaches a prober, and no prober reaches that port. A firewall
 // that blocks both directions proves nothing about clients, so the leader then stays.
 //
+// A probe has a connection of its own, so it says nothing about the connections on which a standby
+// forwards. The probes therefore also ask the forwarder.
+//
 // Threads: the event loop's.
 #pragma once
 
@@ -19,6 +22,7 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "base/tasks.h"
+#include "library/client/replica_connections.h"
 #include "library/roles/election.h"
 #include "library/roles/replica_core.h"
 
@@ -26,10 +30,15 @@ namespace varve {
 
 class PortProbes {
  public:
-  // `arrivals` counts the connections that have come to this replica's port. The election and the
-  // core outlive the probes. Precondition: the election has begun.
-  PortProbes(Seams seams, Election& election, ReplicaCore& core, bool forwards,
+  // `forwarder` is null if the replica does not forward. `arrivals` counts the connections that
+  // have come to this replica's port. The election, the core and the forwarder outlive the probes.
+  // Precondition: the election has begun.
+  PortProbes(Seams seams, Election& election, ReplicaCore& core, ReplicaConnections* forwarder,
              std::function<std::uint64_t()> arrivals);
+
+  // Why nothing shows yet that the others reach this process. Once empty, it stays empty. This is a
+  // normal part of each start, and so no problem of the replica's health.
+  std::string awaited_contact();
 
  private:
   struct Port {
@@ -39,19 +48,24 @@ class PortProbes {
   };
 
   Task<void> run();
+  std::vector<wire::ReplicaInfo> peers() const;
   std::vector<wire::ReplicaInfo> targets() const;
   Task<void> probe(wire::ReplicaInfo target);
   void judge();
+  std::string ask_forwarder();
   void judge_own_port(const std::vector<wire::ReplicaInfo>& probers, bool reaches_one);
 
   Seams seams_;
   Election& election_;
   ReplicaCore& core_;
-  const bool forwards_;
+  ReplicaConnections* const forwarder_;
   const std::function<std::uint64_t()> arrivals_;
   std::map<Uuid, Port> ports_;  // of the targets whose probe has ended
   std::uint64_t arrived_ = 0;   // at the last judgement
   std::chrono::nanoseconds crowded_until_{0};
+  Uuid missed_leader_;  // to which the forwarder has no connection; nil: there is none
+  std::chrono::nanoseconds missed_since_{0};
+  bool awaits_contact_ = true;
   std::string own_fault_;
   std::chrono::nanoseconds own_fault_until_{0};
   Tasks tasks_;  // destroyed first

@@ -145,7 +145,7 @@ void ServingReplica::listen(kj::Own<Listener> listener) {
   if (options_.forward) begin_forwarding();
   if (!elects_) return;
   tasks_.add(follow_list());
-  ports_.emplace(seams_, election_, core_, options_.forward,
+  ports_.emplace(seams_, election_, core_, lines_.get(),
                  [this] { return ground_.greeted + service_->refused(); });
 }
 

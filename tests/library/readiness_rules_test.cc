@@ -4,12 +4,17 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/tasks.h"
+#include "journal/admin/member_change.h"
 #include "journal/admin/rejoin.h"
+#include "journal/health/member_watch.h"
+#include "journal/kinds/replica_survey.h"
+#include "tests/journal/noting_watcher.h"
 #include "tests/library/replica_hosts.h"
 #include "tests/library/sim_submitters.h"
 
@@ -30,6 +35,17 @@ class HostRules : public ReplicaHosts {
 
   std::string share_problem(unsigned node) {
     return share_problem_of(world().wait(cluster_.node(node).status()));
+  }
+  // As the pages do, which also ask the other members.
+  std::string share_problem_on_page(unsigned node) {
+    MemberWatch others(cluster_.machine(node).seams());
+    return share_problem_of(
+        world().wait(others.complete(world().wait(cluster_.node(node).status()))));
+  }
+  void remove_member(unsigned node) {
+    NotingWatcher watcher;
+    MemberChange change(cluster_.client(1), cluster_.url(), {}, watcher);
+    ASSERT_TRUE(world().wait(change.remove(SimCluster::address_of(node), false)));
   }
   void lose_volume(unsigned node) {
     cluster_.kill(node);
@@ -102,6 +118,62 @@ TEST_F(HostRules, R164_a_learner_cannot_carry_its_share) {
   EXPECT_THAT(share_problem_of(status), HasSubstr("has no vote"));
 }
 
+TEST_F(HostRules, R164_a_removed_node_is_not_ready_and_the_status_says_so) {
+  work(2s);
+  remove_member(3);
+  work(2s);
+  cluster_.kill(3);
+  cluster_.start(3);
+  work(5s);
+  EXPECT_THAT(share_problem_on_page(3), HasSubstr("was removed"));
+  kj::Own<ReplicaSurvey> survey = survey_replicas(cluster_.client(1), cluster_.url());
+  while (!survey->has_heard_all()) world().wait(survey->when_news());
+  EXPECT_THAT(survey->findings().problems, ::testing::Contains(HasSubstr("n3:8485 is not ready")));
+}
+
+TEST_F(HostRules, R164_a_node_that_was_removed_while_it_was_down_is_not_ready) {
+  work(2s);
+  cluster_.kill(3);
+  remove_member(3);
+  work(5s);
+  cluster_.start(3);
+  work(5s);
+  EXPECT_NE(share_problem_on_page(3), "");
+}
+
+TEST_F(HostRules, R164_a_removed_copy_leaves_the_node_ready_for_its_other_journals) {
+  NodeStatus status = world().wait(cluster_.node(3).status());
+  JournalCopyStatus left = status.journals[0];
+  left.name = "left";
+  left.removed = true;
+  status.journals.push_back(left);
+  EXPECT_EQ(share_problem_of(status), "");
+  status.replica = OwnReplica{.journal = "left"};
+  EXPECT_THAT(share_problem_of(status), HasSubstr("was removed"));
+}
+
+TEST_F(HostRules, R164_a_restarted_node_is_ready_once_the_leader_has_reached_it) {
+  work(2s);
+  rest(3s);
+  cluster_.kill(3);
+  network().block("n3:8485");
+  cluster_.start(3);
+  rest(1s);
+  EXPECT_THAT(share_problem_on_page(3), HasSubstr("has not reached"));
+  network().heal_all(SimHeal::kDeliver);
+  rest(10s);
+  EXPECT_EQ(share_problem_on_page(3), "");
+}
+
+TEST_F(HostRules, R164_a_restarted_node_waits_for_no_leader_where_none_runs) {
+  for (const unsigned host : {1U, 2U, 3U}) kill_replica(host);
+  world().run_for(5s);
+  cluster_.kill(3);
+  cluster_.start(3);
+  world().run_for(1s);
+  EXPECT_EQ(share_problem_on_page(3), "");
+}
+
 TEST_F(HostRules, R165_a_node_with_an_empty_volume_becomes_a_voter_again) {
   lose_volume(3);
   rejoin(3, true);
@@ -152,6 +224,14 @@ class PortRules : public ::testing::Test {
   SimServer& server(std::size_t number) { return *servers_.at(number - 1); }
   std::string problem(std::size_t number) {
     return server(number).replica().core().health().client_problem;
+  }
+  // `while_down` gets the next process before its start.
+  void restart(std::size_t number, const std::function<void(SimServer&)>& while_down) {
+    servers_.at(number - 1) = nullptr;
+    servers_.at(number - 1) =
+        std::make_unique<SimServer>(world().machine("rm" + std::to_string(number)), cluster_.url());
+    while_down(server(number));
+    ASSERT_TRUE(world().wait(server(number).start()));
   }
 
   SimCluster cluster_{1, 3, 4};
@@ -220,6 +300,32 @@ TEST_F(PortRules, R162_a_new_client_leaves_the_one_node_to_which_all_names_have_
   world().run_for(5s);
   ASSERT_EQ(client.results.size(), 1U);
   EXPECT_TRUE(client.results[0]);
+}
+
+TEST_F(PortRules, R162_a_standby_leaves_itself_when_the_leaders_name_has_led_there) {
+  restart(2, [this](SimServer&) { network().lead_astray("rm1:7000", "rm2:7000"); });
+  world().run_for(1s);
+  network().heal_all(SimHeal::kDeliver);
+  server(2).submit("a");
+  world().run_for(5s);
+  ASSERT_EQ(server(2).results.size(), 1U);
+  EXPECT_TRUE(server(2).results[0]);
+  EXPECT_EQ(problem(2), "");
+}
+
+// No probe goes to the address of a balancer, so only the forwarder can tell.
+TEST_F(PortRules, R163_an_idle_standby_is_ready_only_while_its_forwarder_reaches_the_leader) {
+  for (const std::size_t number : {3U, 2U, 1U})
+    restart(number, [](SimServer& next) { next.roles.address = "balancer:7000"; });
+  world().run_for(15s);
+  std::size_t leader = 1;
+  while (!server(leader).leads()) ++leader;
+  const std::size_t standby = (leader % 3) + 1;
+  EXPECT_THAT(problem(standby), HasSubstr("cannot forward"));
+  EXPECT_EQ(problem(leader), "");
+  network().lead_astray("balancer:7000", "rm" + std::to_string(leader) + ":7000");
+  world().run_for(5s);
+  EXPECT_EQ(problem(standby), "");
 }
 
 TEST_F(PortRules, a_failover_makes_no_replica_unready) {

@@ -3,11 +3,32 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <span>
 
 #include "journal/directory_member.h"
 
 namespace varve {
+namespace {
+
+// A node of several journals stays of use to the others, unless its own replica has lost the copy.
+bool is_unready_without(const NodeStatus& status, const JournalCopyStatus& removed) {
+  const auto is_in_use = [](const JournalCopyStatus& copy) {
+    return !copy.removed && !gone_to(copy.configuration);
+  };
+  return std::ranges::none_of(status.journals, is_in_use) ||
+         (status.replica && status.replica->journal == removed.name);
+}
+
+// An idle journal shows no lag, so only the other members can tell that a leader misses this node.
+bool awaits_leader(const NodeStatus& status, const JournalCopyStatus& copy) {
+  if (copy.writer_connected || !copy.reigns.empty()) return false;
+  const bool awaits_first_answer = status.others.empty() && !status.unchecked.empty();
+  return awaits_first_answer ||
+         std::ranges::contains(status.others, copy.name, &OtherNode::led_journal);
+}
+
+}  // namespace
 
 std::vector<CopyFinding> judge_copy(const JournalCopyStatus& copy) {
   std::vector<CopyFinding> all;
@@ -90,12 +111,20 @@ std::string verdict_of(const NodeStatus& status, const JournalCopyStatus* only) 
 std::string share_problem_of(const NodeStatus& status) {
   for (const JournalCopyStatus& copy : status.journals) {
     const Configuration& members = copy.configuration;
-    if (copy.removed || gone_to(members)) continue;
+    if (gone_to(members) || (copy.removed && !is_unready_without(status, copy))) continue;
+    if (copy.removed)
+      return fmt::format(
+          "journal {}: this node was removed from the members; to add it again, stop it and delete "
+          "{} first",
+          copy.name, copy.directory);
     // Of a pair, only the other voter may continue alone until one more record is committed.
     const bool has_just_returned = !members.only.is_nil() && members.only != copy.disk;
     if (!copy.member || copy.role == MemberRole::kLearner || has_just_returned)
       return fmt::format("journal {}: this node has no vote yet", copy.name);
     if (copy.is_behind) return fmt::format("journal {}: this node catches up", copy.name);
+    if (awaits_leader(status, copy))
+      return fmt::format("journal {}: the leader has not reached this node since its start",
+                         copy.name);
   }
   return {};
 }

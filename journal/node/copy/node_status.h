@@ -134,6 +134,7 @@ struct OtherNode {
   // Journals that it does not serve although their configuration names it.
   std::vector<std::string> missing;
   std::string verdict{};  // why it cannot store; empty: it can, or it does not tell
+  std::string led_journal{};  // the journal of the question, if that node hears its writer
 };
 
 // The replica in the process of a Service.
