@@ -88,6 +88,10 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
     if (as_metrics) co_return print_metrics_of_closed(console.out(), findings.journal);
     findings.no_leader = std::move(ended);
   }
+  // A command may write there without a heartbeat, and the metrics would call that writer dead.
+  if (as_metrics && !replicas_meet_at(journal) && findings.replicas.empty() &&
+      findings.gone.empty())
+    co_return console.problem(findings.lack_of_leader());
   if (as_metrics) co_return print_replica_metrics(console.out(), findings);
   if (findings.redundancy().split_brain())
     console.problem("both copies continued alone, so the journal has two histories");

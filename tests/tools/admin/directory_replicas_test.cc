@@ -224,7 +224,7 @@ TEST_F(DirectoryReplicas, a_writer_without_heartbeats_is_not_called_dead) {
   const Result<OpenedJournal> engine =
       world_.wait(kind_of(url_).open(world_.seams(), url_, options, "/rm/images"));
   ASSERT_TRUE(engine);
-  EXPECT_THAT(checkpoint().problems, AllOf(HasSubstr("cannot tell"), HasSubstr("an Engine of")));
+  EXPECT_THAT(checkpoint().problems, AllOf(HasSubstr("cannot tell"), HasSubstr("log stat")));
   EXPECT_THAT(status(true).out, IsEmpty());
   EXPECT_THAT(doctor(), AllOf(Not(HasSubstr("warning ")), Not(HasSubstr("problem "))));
   EXPECT_FALSE(world_.disk().exists("/rm/journal/replicas"));
