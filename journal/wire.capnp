@@ -138,6 +138,10 @@ struct Program @0xc51e83a7f04b92d6 {
   schemaInForce @4 :UInt64;     # the same of the log
   canClearResidue @5 :Bool;     # its records have unions, and it obeys CheckpointMark.clearsResidue
   warnings @6 :List(Text);    # of the program: a slow apply(), or a transaction that was skipped
+  build @7 :UInt64;             # 0: not told
+  failedAt @8 :UInt64;          # its state has stopped at this transaction; 0: it has not
+  needsImage @9 :Bool;          # at or above failedAt
+  needsVote @10 :Bool;          # its checksums differ from those of its leader
 }
 
 # What one replica has found at its arbiter.

@@ -148,6 +148,10 @@ struct ProgramInfo {
   std::uint64_t schema_in_force = 0;  // the same of the log
   bool can_clear_residue = false;     // its records have unions, and it follows protocol R100
   std::vector<std::string> warnings{};  // a slow apply(), or a transaction that was skipped
+  std::uint64_t build = 0;              // 0: not told
+  TxId failed_at{};                     // its state has stopped there; 0: it has not
+  bool needs_image = false;             // at or above `failed_at` (protocol R171)
+  bool needs_vote = false;              // its checksums differ from those of its leader
 
   // False in the heartbeat object that an Engine before 0.9.0 has left.
   bool is_told() const { return newest > 0; }

@@ -363,6 +363,10 @@ void put(schema::Replica::Builder out, const ReplicaInfo& replica) {
   program.setSchema(replica.program.schema);
   program.setSchemaInForce(replica.program.schema_in_force);
   program.setCanClearResidue(replica.program.can_clear_residue);
+  program.setBuild(replica.program.build);
+  program.setFailedAt(replica.program.failed_at.value);
+  program.setNeedsImage(replica.program.needs_image);
+  program.setNeedsVote(replica.program.needs_vote);
   const std::vector<std::string>& warnings = replica.program.warnings;
   if (warnings.empty()) return;
   auto texts = program.initWarnings(static_cast<unsigned>(std::min(warnings.size(), kWarningsMax)));
@@ -404,6 +408,10 @@ ReplicaInfo get(schema::Replica::Reader in) {
     replica.program = {program.getOldest(),        program.getNewest(),
                        program.getVersion(),       program.getSchema(),
                        program.getSchemaInForce(), program.getCanClearResidue()};
+  replica.program.build = in.getProgram().getBuild();
+  replica.program.failed_at = TxId{in.getProgram().getFailedAt()};
+  replica.program.needs_image = in.getProgram().getNeedsImage();
+  replica.program.needs_vote = in.getProgram().getNeedsVote();
   const auto texts = in.getProgram().getWarnings();
   for (unsigned i = 0; replica.program.is_told() && i < texts.size() && i < kWarningsMax; ++i)
     replica.program.warnings.push_back(std::string(texts[i].cStr()).substr(0, kWarningBytesMax));

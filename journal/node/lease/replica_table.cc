@@ -38,6 +38,7 @@ void ReplicaTable::Row::update(wire::ReplicaInfo replica) {
   const bool changed = known.role != replica.role || known.epoch != replica.epoch ||
                        known.successor != replica.successor || known.checked != replica.checked ||
                        known.arbiter != replica.arbiter ||
+                       known.program.failed_at != replica.program.failed_at ||
                        table_.has_vote_between(known.applied, replica.applied);
   known = std::move(replica);
   if (changed) table_.changed_();
