@@ -10,8 +10,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/bytes.h"
-#include "base/digest.h"
 #include "base/real/control_groups.h"
 
 namespace varve {
@@ -53,12 +51,6 @@ GroupLimits limits_of_one_group(const std::filesystem::path& group, bool is_vers
       std::min(limit_in_file(group / "memory.limit_in_bytes"), of_parents.value_or(UINT64_MAX))};
 }
 
-std::uint64_t boot_of_machine() {
-  std::string id;
-  std::ifstream("/proc/sys/kernel/random/boot_id") >> id;
-  return id.empty() ? 0 : keyed_digest_of(as_bytes(id), 0);
-}
-
 std::uint32_t in_mib(std::uint64_t bytes) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(bytes >> 20U, UINT32_MAX));
 }
@@ -80,8 +72,7 @@ MemoryFacts memory_facts() {
   static const MemoryFacts facts{
       in_mib(std::min({machine_memory_bytes(), group_limits().kill_bytes,
                        limit_of_process(RLIMIT_AS), limit_of_process(RLIMIT_DATA)})),
-      static_cast<std::uint32_t>(counter_in_file("/proc/vmstat", "oom_kill").value_or(0)),
-      boot_of_machine()};
+      static_cast<std::uint32_t>(counter_in_file("/proc/vmstat", "oom_kill").value_or(0))};
   return facts;
 }
 

@@ -11,8 +11,6 @@ struct MemoryFacts {
   std::uint32_t limit_mib = 0;
   // Of processes that the kernel has killed for a lack of memory since the machine's start.
   std::uint32_t kills = 0;
-  // Differs after each start of the machine, which loses the pages that were not synced.
-  std::uint64_t boot = 0;
 };
 
 // As of the first call in this process.

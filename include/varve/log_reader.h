@@ -18,12 +18,12 @@
 // told.
 //
 // It gives each transaction that the replicas have applied, once. That includes those which apply()
-// has answered with "no": the log does not have the replies. It leaves out a transaction that the
-// leader or an operator had skipped before the reader was opened. skipped() tells of a later skip.
+// has answered with "no": the log does not have the replies. It never gives a transaction that a
+// leader skips. Only an operator can skip one that it has given, and skipped() tells of that.
 // Varve 0.2.0 also logged repeats. A reader that begins after the original gives such a repeat.
 //
-// In a file:// journal the last transactions before a pause come about a second late: only then
-// does the writer note on the disk that they are committed.
+// A transaction comes when the log shows that its leader has applied it, which takes up to two
+// seconds. After a crash of the leader, the last transactions come when the next leader has begun.
 #pragma once
 
 #include <chrono>

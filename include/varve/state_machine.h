@@ -83,10 +83,9 @@ enum class ImageCheck : std::uint8_t {
 //          Varve cannot undo a transaction of any other machine. Then the engine applies nothing
 //          more and writes no image. Status::role is kFailed, and Status::failure names the
 //          transaction. Transactions under way end with kOutcomeUnknown, later ones with kClosed.
-//          Do not serve the state any more: it is as the exception left it. Every start fails at
-//          the same transaction, until apply() is mended or `varve ha skip` or
-//          Options::skip_transaction names it. The same holds when one build has crashed twice at a
-//          transaction.
+//          Do not serve the state any more: it is as the exception left it. The next leader or
+//          start of the same build skips the transaction if it fails again, or has crashed twice.
+//          docs/programming/change-your-program.md names the cases that need an operator.
 class StateMachine {
  public:
   virtual ~StateMachine() = default;

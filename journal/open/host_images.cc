@@ -84,6 +84,11 @@ Task<Result<ImagePoint>> HostImages::peek(TxId txid) {
   co_return co_await folder_of(txid).peek(txid);
 }
 
+Task<Result<void>> HostImages::verify(TxId txid) {
+  const Turns::Turn turn = co_await using_.take();
+  co_return co_await folder_of(txid).verify(txid, nullptr);
+}
+
 Task<Result<LoadedImage>> HostImages::load(TxId txid,
                                            std::function<Result<void>(ImageSource&)> declare) {
   const Turns::Turn turn = co_await using_.take();

@@ -78,6 +78,7 @@ class HostImages {
   ImageInfo newest() const;
   // These are as those of ImageDirectory. save() makes room first, if space is short.
   Task<Result<ImagePoint>> peek(TxId txid);
+  Task<Result<void>> verify(TxId txid);
   Task<Result<LoadedImage>> load(TxId txid, std::function<Result<void>(ImageSource&)> declare);
   Task<Result<SavedImage>> save(ImagePoint point, std::function<void(ImageSink&)> declare,
                                 SaveOptions options);

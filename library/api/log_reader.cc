@@ -13,13 +13,12 @@
 #include "base/digest.h"
 #include "base/real/loop_thread.h"
 #include "base/result.h"
-#include "base/signal.h"
-#include "base/tasks.h"
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"
 #include "editlog/format/repeat_finder.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/purged_start.h"
+#include "library/api/confirmed_frames.h"
 #include "library/config/option_checks.h"
 #include "library/replica/options.h"
 
@@ -76,80 +75,10 @@ std::vector<ExpiredTimer> timers_in(Bytes record) {
   return timers;
 }
 
-// Reads one batch of frames ahead. A read is never given up when the patience of its caller ends.
-//
-// Threads: the event loop's.
-class ReadAhead {
- public:
-  ReadAhead(Seams seams, JournalUrl url, const FollowFrom& from)
-      : seams_(seams), url_(std::move(url)), from_(from) {}
-  ~ReadAhead() noexcept(false) {}
-
-  // `after`: the frames begin after this txid.
-  Task<Result<void>> begin(TxId after) {
-    CO_ASSIGN_OR_RETURN(follower_, co_await follow());
-    tasks_.add(read_first(after));
-    co_return ok();
-  }
-  // What the log had skipped when the reader was opened. Complete when take() has given a frame,
-  // and it never changes then.
-  const std::set<TxId>& known_skips() const { return known_skips_; }
-  // No frames when none come until then.
-  Task<Result<std::vector<FrameView>>> take(nanoseconds until) {
-    while (!got_) {
-      const nanoseconds now = seams_.clock.now();
-      if (now >= until) co_return std::vector<FrameView>();
-      co_await arrived_.wait().exclusiveJoin(seams_.clock.after(until - now));
-    }
-    auto frames = std::move(*got_);
-    got_.reset();
-    tasks_.add(read());
-    co_return std::move(frames);
-  }
-
- private:
-  Task<Result<JournalFollower>> follow() const { return kind_of(url_).follow(seams_, url_, from_); }
-
-  Task<void> read_first(TxId after) {
-    // When the search fails, the user is told of a record as of one that came later.
-    [[maybe_unused]] const Result<void> searched = co_await find_skips(after);
-    co_await read();
-  }
-  // A record stands after the transaction that it skips, so a second follower reads ahead.
-  Task<Result<void>> find_skips(TxId reached) {
-    if (reached >= follower_.status.last) co_return ok();
-    CO_ASSIGN_OR_RETURN(JournalFollower scout, co_await follow());
-    while (reached < follower_.status.last) {
-      CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await scout.frames->next());
-      if (frames.empty()) break;
-      for (const FrameView& frame : frames)
-        if (const TxId txid = skipped_by(frame); txid.value != 0) known_skips_.insert(txid);
-      reached = frames.back().header->last();
-    }
-    co_return ok();
-  }
-  Task<void> read() {
-    got_ = co_await follower_.frames->next();
-    arrived_.raise();
-  }
-
-  Seams seams_;
-  const JournalUrl url_;
-  const FollowFrom from_;
-  JournalFollower follower_;
-  std::set<TxId> known_skips_;
-  std::optional<Result<std::vector<FrameView>>> got_;
-  Signal arrived_;
-  Tasks tasks_;  // destroyed first
-};
-
 class LoopLogReader final : public LogReader {
  public:
   LoopLogReader(LogReaderOptions options, JournalUrl journal, std::optional<ReadPlace> after)
-      : options_(std::move(options)),
-        journal_(std::move(journal)),
-        began_after_(after ? after->position.txid : TxId{0}),
-        place_(after) {}
+      : options_(std::move(options)), journal_(std::move(journal)), place_(after) {}
   ~LoopLogReader() noexcept override {
     if (loop_ == nullptr) return;
     (void)loop_->ask<void>([this]() -> kj::Promise<Result<void>> {
@@ -168,8 +97,8 @@ class LoopLogReader final : public LogReader {
       FollowFrom from;
       from.txid = std::max(options_.from, TxId{1});
       if (place_) from = {place_->namespace_id, place_->position};
-      ahead_ = kj::heap<ReadAhead>(loop_->seams(), journal_, from);
-      return ahead_->begin(began_after_);
+      ahead_ = kj::heap<ConfirmedFrames>(loop_->seams(), journal_, from);
+      return ahead_->begin();
     });
   }
 
@@ -179,20 +108,20 @@ class LoopLogReader final : public LogReader {
 
  private:
   std::vector<LogEntry> entries_of(const std::vector<FrameView>& frames);
-  void note_skip(TxId txid, std::vector<LogEntry>& entries);
+  void note_skip(TxId txid);
 
   const LogReaderOptions options_;
   const JournalUrl journal_;
-  const TxId began_after_;
   std::optional<ReadPlace> place_;  // behind the last frame that was given out
   Result<void> level_;  // an error: nothing behind that place can be read (protocol R46)
   // These keep what the caller has: a cursor may own the bytes of its frame.
   std::vector<FrameView> frames_;
   std::vector<TransactionCursor> cursors_;
   RepeatFinder repeats_;
+  std::set<TxId> left_out_;  // skipped transactions whose records are still to come
   std::vector<TxId> skipped_;
   std::unique_ptr<LoopThread> loop_;
-  kj::Own<ReadAhead> ahead_;  // the loop's
+  kj::Own<ConfirmedFrames> ahead_;  // the loop's
 };
 
 Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds patience) {
@@ -200,9 +129,12 @@ Result<std::vector<LogEntry>> LoopLogReader::next(std::chrono::milliseconds pati
   TRY(level_);
   const nanoseconds until = loop_->seams().clock.now() + patience;
   while (true) {
-    ASSIGN_OR_RETURN(frames_, loop_->ask<std::vector<FrameView>>([this, until] {
-      return kj::Promise<Result<std::vector<FrameView>>>(ahead_->take(until));
+    using Batch = ConfirmedFrames::Batch;
+    ASSIGN_OR_RETURN(Batch batch, loop_->ask<Batch>([this, until] {
+      return kj::Promise<Result<Batch>>(ahead_->take(until));
     }));
+    frames_ = std::move(batch.frames);
+    left_out_.insert_range(batch.skipped);
     if (!place_ && !frames_.empty())
       TRY(level_ = check_first_is_kept(options_.from, frames_.front().header->first()));
     for (const FrameView& frame : frames_) TRY(level_ = check_level(*frame.header, frame.body));
@@ -218,13 +150,13 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
     const FrameHeader& header = *frame.header;
     place_ = {header.namespace_id, header.position()};
     repeats_.begin_frame(header);
-    if (const TxId txid = skipped_by(frame); txid.value != 0) note_skip(txid, entries);
+    if (const TxId txid = skipped_by(frame); txid.value != 0) note_skip(txid);
     const bool is_expiry = options_.with_expiries && header.frame_kind() == FrameKind::kExpiry;
     if (header.frame_kind() != FrameKind::kData && !is_expiry) continue;
     TransactionCursor one = frame.transactions();
     while (one.next()) {
       if (one.id() && !repeats_.had_effect(*one.id())) continue;
-      if (one.txid() < options_.from || ahead_->known_skips().contains(one.txid())) continue;
+      if (one.txid() < options_.from || left_out_.contains(one.txid())) continue;
       LogEntry entry{one.txid(), Epoch{header.epoch}, header.wall_us, one.bytes(), one.id()};
       entry.submitter = one.submitter();
       if (is_expiry) entry.expired = timers_in(std::exchange(entry.transaction, {}));
@@ -235,11 +167,8 @@ std::vector<LogEntry> LoopLogReader::entries_of(const std::vector<FrameView>& fr
   return entries;
 }
 
-void LoopLogReader::note_skip(TxId txid, std::vector<LogEntry>& entries) {
-  const bool was_left_out =
-      txid < options_.from || (txid > began_after_ && ahead_->known_skips().contains(txid));
-  if (was_left_out || std::erase_if(entries, [&](const LogEntry& e) { return e.txid == txid; }) > 0)
-    return;
+void LoopLogReader::note_skip(TxId txid) {
+  if (left_out_.erase(txid) > 0 || txid < options_.from) return;
   skipped_.push_back(txid);
   options_.log(LogLevel::kWarning,
                fmt::format("transaction {} was read before, and is skipped now", txid.value));

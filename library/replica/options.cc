@@ -111,7 +111,6 @@ LeaderConfig leader_config(const Options& o, const JournalUrl& url, BackupStatus
   config.notes.build = o.build.empty() ? build_id() : keyed_digest_of(as_bytes(o.build), 0);
   config.notes.memory_limit_mib = memory_facts().limit_mib;
   config.notes.memory_kills = memory_facts().kills;
-  config.notes.boot = memory_facts().boot;
   config.notes.accepts_changed_replay = o.accept_changed_replay;
   if (const auto images = image_path(o); images && o.apply_notes)
     config.notes.path = *images + "/" + kApplyNotesName;

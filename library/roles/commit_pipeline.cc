@@ -36,7 +36,6 @@ std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
 
 void CommitPipeline::begin(JournalWriter& writer) {
   writer_ = &writer;
-  state_.notes().begin_term(writer.epoch(), state_.applied());
   appends_.add(follow_own_records());
   appends_.add(keep_logging_checksums());
 }
@@ -50,10 +49,25 @@ Task<void> CommitPipeline::keep_logging_checksums() {
 }
 
 void CommitPipeline::log_checksums_if_due() {
-  if (stopped_ || logs_checksums_ || !state_.is_good() || !state_.checksums().is_due()) return;
+  if (state_.checksums().is_due()) log_checksums();
+}
+
+void CommitPipeline::log_checksums() {
+  if (stopped_ || logs_checksums_ || !state_.is_good()) return;
   // A full journal refuses the record, and the next interval brings another attempt.
   auto dropped =
-      append_record(FrameKind::kChecksums, encode(state_.checksums().next_record(idle())));
+      frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(idle())));
+}
+
+// Each replica must know the leader's build when it meets a transaction, wherever it has begun to
+// read (R154, R170).
+void CommitPipeline::name_build() {
+  if (!has_named_build_ && !state_.program().facts().has_old_rules()) log_checksums();
+}
+
+void CommitPipeline::confirm_at_once(bool is_wanted) {
+  if (!std::exchange(confirms_at_once_, is_wanted) && is_wanted && !has_ended_checksums_)
+    log_checksums_if_due();
 }
 
 void CommitPipeline::end_checksums() {
@@ -143,6 +157,7 @@ void CommitPipeline::append(SubmitQueue::Batch batch) {
     }
     return queue_.put_back(std::move(batch), Error(ErrorCode::kExists, "not appended: a repeat"));
   }
+  name_build();
   const std::uint64_t bytes = batch.bytes;
   const bool alone = in_flight_ == 0 && !apply_.has_waiting();
   const RunOn where = alone && bytes <= kInlineBytesMax ? RunOn::kInline : RunOn::kDiskThread;
@@ -200,17 +215,18 @@ Task<Result<TxId>> CommitPipeline::insist_on_skip(std::string body) {
 
 kj::Promise<Result<TxId>> CommitPipeline::frame_record(FrameKind kind, std::string body) {
   CHECK(writer_ != nullptr);
+  if (changes_state(kind)) name_build();
   auto paf = kj::newPromiseAndFulfiller<Result<TxId>>();
   const bool has_checksums = kind == FrameKind::kChecksums;
   const std::uint64_t on_the_side = has_checksums || kind == FrameKind::kSkip ? 1 : 0;
-  logs_checksums_ = logs_checksums_ || has_checksums;
+  if (has_checksums) logs_checksums_ = has_named_build_ = true;
   side_records_ += on_the_side;
   ++in_flight_;
   const auto on_end = [=, this](Result<FramePtr>&& frame,
                                 kj::PromiseFulfiller<Result<TxId>>& done) {
     side_records_ -= on_the_side;
     done.fulfill(frame.map([](const FramePtr& record) { return record->header().last(); }));
-    if (!frame && has_checksums) logs_checksums_ = false;
+    if (!frame && has_checksums) logs_checksums_ = has_named_build_ = false;
     // Nothing was framed, or the writer's close has given the last checksums up.
     const bool is_harmless = !frame && (frame.error().code() == ErrorCode::kNoSpace ||
                                         (has_checksums && has_ended_checksums_));
@@ -289,6 +305,8 @@ void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
   if (frame.frame_kind() == FrameKind::kChecksums) logs_checksums_ = false;
   queue_.release(bytes);
   listener_.on_applied(frame);
+  // Without a waiting frame on_idle() follows, and its record covers more.
+  if (confirms_at_once_ && apply_.has_waiting() && !has_ended_checksums_) log_checksums_if_due();
   pump();
 }
 
@@ -300,6 +318,7 @@ void CommitPipeline::on_idle() {
   }
   pass_own_records();
   tell_refused();
+  if (confirms_at_once_ && !has_ended_checksums_) log_checksums_if_due();
 }
 
 }  // namespace varve

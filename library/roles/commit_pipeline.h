@@ -42,6 +42,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
     // As Journal::newest_end().
     virtual kj::Promise<Result<LogPosition>> newest_end() = 0;
     // As ApplyQueue::Listener's.
+    virtual kj::Promise<bool> has_standby_applied(TxId txid) = 0;
     virtual bool has_viewers() const = 0;
     virtual void publish_view() = 0;
 
@@ -68,6 +69,9 @@ class CommitPipeline final : private ApplyQueue::Listener {
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
   // Appends the state's checksums, unless the log has them or a record is under way (R156).
   void log_checksums_if_due();
+  // While this is set, each transaction is followed by such a record at once. A standby of another
+  // build waits for that record (R170).
+  void confirm_at_once(bool is_wanted);
   // The term ends. No answer waits for such a record from now on, because the nodes may be gone.
   void end_checksums();
   // Refuses each transaction that is not framed yet, and each later one.
@@ -95,6 +99,8 @@ class CommitPipeline final : private ApplyQueue::Listener {
   Task<Result<TxId>> append_mark(std::string body);
   Task<Result<TxId>> insist_on_skip(std::string body);
   Task<void> keep_logging_checksums();
+  void log_checksums();
+  void name_build();
   Task<void> follow_own_records();
   void pass_own_records();
   void tell_refused();
@@ -106,6 +112,10 @@ class CommitPipeline final : private ApplyQueue::Listener {
   void on_idle() override;
   bool leads() const override { return true; }
   kj::Promise<Result<TxId>> append_skip(const Skip& skip) override;
+  kj::Promise<bool> has_standby_applied(TxId txid) override {
+    return listener_.has_standby_applied(txid);
+  }
+  void on_frozen() override { has_named_build_ = false; }
   bool has_viewers() const override { return listener_.has_viewers(); }
   void publish_view() override { listener_.publish_view(); }
 
@@ -125,6 +135,8 @@ class CommitPipeline final : private ApplyQueue::Listener {
   std::uint64_t side_records_ = 0;  // those of them that hold no transaction back: skips, checksums
   bool logs_checksums_ = false;     // such a record is framed, and not yet applied
   bool has_ended_checksums_ = false;
+  bool confirms_at_once_ = false;
+  bool has_named_build_ = false;  // by such a record, in this term and after the last image
   unsigned marks_waiting_ = 0;  // for idle()
   Signal became_idle_;
   std::uint64_t in_flight_bytes_ = 0;

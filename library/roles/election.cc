@@ -117,7 +117,7 @@ wire::ReplicaInfo Election::self() const {
   self.priority = options_.priority;
   self.version = VARVE_VERSION;
   self.since_wall_us = since_wall_us_;
-  self.applied = core_.applied();
+  self.applied = core_.confirmed();
   self.epoch = core_.reign().value_or(reign_);
   self.successor = successor_;
   self.released = released_;
@@ -169,6 +169,7 @@ bool Election::is_shut_off_from_clients() const {
 }
 
 std::optional<Error> Election::refusal() const {
+  if (std::optional<Error> hang = hang_()) return hang;
   if (is_shut_off_from_clients())
     return Error(ErrorCode::kPermission,
                  "its certificate has expired, so no new client can connect to it");
@@ -177,6 +178,7 @@ std::optional<Error> Election::refusal() const {
 
 std::optional<Error> Election::problem() const {
   if (is_turned_away_ && !core_.reign()) return Error(ErrorCode::kRefused, said_);
+  if (std::optional<Error> hang = hang_()) return hang;
   if (links_.get() == nullptr) {
     // The heartbeat is the only write of an idle replica, so it shows a disk that hangs or is
     // read-only. Other errors, such as a lack of space, need not concern the log.
@@ -255,14 +257,15 @@ void Election::look_for_refusal() {
     seams_.log(LogLevel::kInfo, fmt::format("election: {} is refused no more", options_.name));
 }
 
-// Protocol R94 and R163. The heir's certificate ends later than this one, and its port is reached.
-// So the lead cannot go in a circle.
+// Protocol R94, R163 and R175. The heir's certificate ends later than this one, its port is
+// reached, and it does not hang. So the lead cannot go in a circle.
 void Election::look_for_heir() {
   const nanoseconds now = seams_.clock.now();
-  if (!core_.reign() || (!is_shut_off_from_clients() && !ports_.is_own_closed)) return;
+  if (!core_.reign() || (!is_shut_off_from_clients() && !ports_.is_own_closed && !hang_())) return;
   if (!options_.stands || now < paused_until_ || now < hand_over_at_) return;
   std::vector<wire::ReplicaInfo> heirs = rivals();
   std::erase_if(heirs, [this](const wire::ReplicaInfo& heir) {
+    if (!options_.listens) return !heir.can_take_over();
     // With an expired certificate this replica reaches no port.
     const bool is_reached =
         is_shut_off_from_clients() || std::ranges::count(ports_.reached, heir.id) > 0;
@@ -276,7 +279,8 @@ void Election::look_for_heir() {
 
 Task<void> Election::hand_over(std::string heir) {
   const std::string why =
-      is_shut_off_from_clients()
+      hang_() ? fmt::format("{} hangs", options_.name)
+      : is_shut_off_from_clients()
           ? fmt::format("the certificate of {} has expired", options_.name)
           : fmt::format("no standby reaches {} at {}", options_.name, options_.address);
   seams_.log(LogLevel::kWarning, fmt::format("election: {}, so it hands over to {}", why, heir));

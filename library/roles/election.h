@@ -62,6 +62,8 @@ class Election final : private ElectionVoice {
   const std::string& address() const { return options_.address; }
   void note_ports(PortFindings found) { ports_ = std::move(found); }
   void count_clients_with(std::function<std::size_t()> count) { count_clients_ = std::move(count); }
+  // `hang` says why this replica serves no more, although its loop runs (protocol R175).
+  void look_for_hang_with(std::function<std::optional<Error>()> hang) { hang_ = std::move(hang); }
 
   // The core's role has changed.
   void on_active();
@@ -125,6 +127,7 @@ class Election final : private ElectionVoice {
   kj::Own<ReplicaLinks> links_;
   kj::Own<ReplicaLinks> reports_;               // at most one of these two is set
   std::function<std::size_t()> count_clients_;  // empty until it listens
+  std::function<std::optional<Error>()> hang_ = [] { return std::optional<Error>(); };
 
   PortFindings ports_;
   unsigned orders_ = 0;  // of an operator, under way

@@ -12,6 +12,7 @@
 #include "editlog/format/log_level.h"
 #include "journal/lost_journal.h"
 #include "journal/wire/reported_commits.h"
+#include "library/roles/other_builds.h"
 #include "library/roles/term_watch.h"
 #include "library/state/state_recovery.h"
 #include "library/state/unlogged_state.h"
@@ -94,8 +95,9 @@ Task<Result<void>> Leader::recover() {
   const auto began = seams_.clock.now();
   state_.open(seams_, config_.notes, *journal_, config_.skip);
   StateRecovery recovery(seams_, *images_, *journal_, state_, config_.skip);
+  if (config_.is_engine) recovery.apply_unconfirmed();
   // A cold start reads the committed log first, so it finds corruption before it writes anything.
-  const bool hot = state_.is_readable();
+  const bool hot = state_.is_whole();
   if (!hot || start_.catches_up_first) CO_TRY(co_await recovery.begin());
   WriterClaim claim{config_.writer_name, config_.host, upgrade_.schema_to_claim(), start_.force};
   const auto candidacy = owner_.on_claim(claim);
@@ -110,7 +112,9 @@ Task<Result<void>> Leader::recover() {
               })
               .eagerlyEvaluate(nullptr);
   // The commit of the EpochStart has committed all frames before it, so the state can take them.
-  kj::Promise<Result<void>> finishing = recovery.finish(*writer_);
+  kj::Promise<Result<void>> finishing = recovery.finish(*writer_, [this](TxId txid) {
+    return has_anybody_applied(seams_.clock, owner_, state_.program().build(), txid);
+  });
   if (!start_.force && start_.stall_time.count() > 0)
     finishing = finishing.exclusiveJoin(until_stalled());
   CO_TRY(co_await kj::mv(finishing));
@@ -225,7 +229,7 @@ Task<Result<TxId>> Leader::apply_record(FrameKind kind, std::string body) {
   if (failure_) co_return fail(*failure_);
   if (closing_) co_return fail(ErrorCode::kClosed, "the engine is closing");
   CO_ASSIGN_OR_RETURN(const TxId txid, co_await commits_.append_record(kind, std::move(body)));
-  while (state_.is_good() && (state_.position().txid < txid || !state_.is_readable()))
+  while (!commits_.applier().broken() && (state_.position().txid < txid || !state_.is_readable()))
     co_await seams_.clock.after(std::chrono::milliseconds(1));
   if (const auto& broken = commits_.applier().broken()) co_return fail(*broken);
   co_return txid;
@@ -254,6 +258,15 @@ void Leader::end(const Error& error) {
   if (ending_.get() != nullptr) ending_->fulfill(Error(error));
   const ErrorCode code = error.code() == ErrorCode::kOutcomeUnknown ? ErrorCode::kIo : error.code();
   commits_.stop(error.within("not appended, the term is over").with_code(code));
+}
+
+void Leader::hear(const std::vector<wire::ReplicaInfo>& others) {
+  commits_.confirm_at_once(has_other_build(others, state_.program().build()));
+  checkpoints_.hear(others);
+}
+
+kj::Promise<bool> Leader::has_standby_applied(TxId txid) {
+  return has_live_replica_applied(seams_.clock, owner_, state_.program().build(), txid);
 }
 
 void Leader::on_broken() {

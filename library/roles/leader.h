@@ -59,6 +59,8 @@ class Leader final : private CommitPipeline::Listener, private ProgramUpgrade::L
 
   // The submit queue has something.
   void pump() { commits_.pump(); }
+  // Gives the other replicas what their reports ask for.
+  void hear(const std::vector<wire::ReplicaInfo>& others);
   kj::Promise<Result<TxId>> checkpoint();
   // For `varve ha checkpoint`: see Checkpointer::run_next(). Says what it has done, in lines for
   // people.
@@ -107,6 +109,7 @@ class Leader final : private CommitPipeline::Listener, private ProgramUpgrade::L
   // CommitPipeline::Listener
   void on_applied(const FrameHeader& frame) override { checkpoints_.on_applied(frame); }
   void on_broken() override;
+  kj::Promise<bool> has_standby_applied(TxId txid) override;
   bool has_viewers() const override { return owner_.has_viewers(); }
   void publish_view() override { owner_.publish_view(); }
 

@@ -15,7 +15,7 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
                               TxId last_mark) {
   applier_ = &applier;
   std::function<kj::Promise<Result<SavedImage>>()> elsewhere;
-  if (!config_.is_engine) elsewhere = [this] { return standby_images_.make(); };
+  if (!config_.is_engine) elsewhere = [this] { return make_elsewhere(); };
   checkpointer_ = kj::heap<Checkpointer>(
       seams_, images_, journal_, config_.checkpoint, config_.image_chunk_bytes,
       [this] { return freeze(); }, [this] { return state_.changed_at(); }, std::move(elsewhere));
@@ -29,6 +29,41 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   // With a new image, no later start meets the skipped transaction or the old version. The promise
   // is dropped, because it would let the checkpoint outlive its checkpointer.
   auto joined = checkpointer_->run();
+}
+
+// The standby that would be chosen may be the next to fail, and the failed standby would not vote.
+kj::Promise<Result<SavedImage>> LeaderCheckpoints::make_elsewhere() {
+  if (!is_supplying_) return standby_images_.make();
+  return Result<SavedImage>(fail(ErrorCode::kNotFound, "a standby waits for this image"));
+}
+
+void LeaderCheckpoints::hear(const std::vector<wire::ReplicaInfo>& others) {
+  constexpr std::chrono::minutes kVotePause{1};
+  if (closing_ || is_supplying_ || checkpointer_.get() == nullptr) return;
+  TxId least;
+  bool is_vote_wanted = false;
+  for (const wire::ReplicaInfo& other : others) {
+    if (other.program.needs_image && other.program.failed_at <= state_.confirmed())
+      least = std::max(least, other.program.failed_at);
+    is_vote_wanted = is_vote_wanted || other.program.needs_vote;
+  }
+  if (least != TxId() && !checkpointer_->is_backing_off()) return tasks_.add(supply_image(least));
+  if (!is_vote_wanted || seams_.clock.now() < next_vote_at_ || checkpointer_->status().running)
+    return;
+  next_vote_at_ = seams_.clock.now() + kVotePause;
+  tasks_.add(marker_(CheckpointMark()).ignoreResult());
+}
+
+// Two builds may disagree about each transaction. The pause keeps half of the time free of images.
+Task<void> LeaderCheckpoints::supply_image(TxId least) {
+  constexpr std::chrono::nanoseconds kPauseMin = std::chrono::milliseconds(200);
+  is_supplying_ = true;
+  const std::chrono::nanoseconds began = seams_.clock.now();
+  const Result<TxId> newest = co_await images_.find_newest();
+  if (newest.value_or(TxId()) < least)
+    (void)co_await run_next();  // the checkpointer logs a failure
+  co_await seams_.clock.after(std::max(seams_.clock.now() - began, kPauseMin));
+  is_supplying_ = false;
 }
 
 void LeaderCheckpoints::count_from(TxId image) {

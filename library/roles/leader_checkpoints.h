@@ -33,12 +33,15 @@ class LeaderCheckpoints {
         images_(images),
         state_(state),
         standby_images_(
-            seams, images, [&owner] { return owner.others(); }, std::move(marker)) {}
+            seams, images, [&owner] { return owner.others(); }, marker),
+        marker_(std::move(marker)) {}
 
   // `hot`: a standby has kept the state current, and `last_mark` is the last checkpoint that it
   // saw.
   void begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot, TxId last_mark);
   void on_applied(const FrameHeader& frame);
+  // Begins the image or the vote for which a standby waits (R171).
+  void hear(const std::vector<wire::ReplicaInfo>& others);
 
   // For a program. The image has all that is applied now.
   kj::Promise<Result<TxId>> run();
@@ -67,6 +70,8 @@ class LeaderCheckpoints {
  private:
   void count_from(TxId image);
   Task<void> confirm_mark(TxId mark);
+  Task<void> supply_image(TxId least);
+  kj::Promise<Result<SavedImage>> make_elsewhere();
   kj::Promise<Result<FrozenState>> freeze();
 
   Seams seams_;
@@ -78,6 +83,9 @@ class LeaderCheckpoints {
   ApplyQueue* applier_ = nullptr;  // set by begin()
   bool closing_ = false;
   StandbyImages standby_images_;
+  const StandbyImages::Marker marker_;
+  bool is_supplying_ = false;
+  std::chrono::nanoseconds next_vote_at_{0};
   kj::Own<Checkpointer> checkpointer_;  // null before begin() and after abandon()
   kj::Own<ImageProbe> probe_;           // also after stop()
   Tasks tasks_;                         // destroyed first

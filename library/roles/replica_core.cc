@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "journal/background_work.h"
 #include "journal/cursor.h"
+#include "library/roles/other_builds.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -85,6 +86,20 @@ void ReplicaCore::begin_following(MembersAhead ahead) {
   follow();
 }
 
+void ReplicaCore::meet_at(ReplicaLinks& links, Uuid id) {
+  links_ = &links;
+  id_ = id;
+  reports_ = run_eagerly(report_lack_of_memory());
+}
+
+// A leader that has lacked memory too commits nothing until it has this report (R172).
+Task<void> ReplicaCore::report_lack_of_memory() {
+  while (true) {
+    co_await state_.when_apply_fails();
+    if (state_.failure() && state_.failure()->lacks_memory()) links_->tell();
+  }
+}
+
 // A state of a lost history has no vote: the log may have another one at the same txid.
 wire::CheckedState ReplicaCore::checked() const {
   return state_.unlogged() ? wire::CheckedState() : checks_.own();
@@ -112,6 +127,7 @@ Task<void> ReplicaCore::follow_anew() {
 void ReplicaCore::watch_following(const std::vector<wire::ReplicaInfo>& others,
                                   std::chrono::nanoseconds stall_time) {
   stall_time_ = stall_time;
+  if (reign()) leader_->hear(others);
   const bool was_stalled = is_stalled();
   standby_.watch(others, stall_time);
   if (!was_stalled && is_stalled() && !standby_.problem() && !unfit())
@@ -149,7 +165,7 @@ void ReplicaCore::name_active(std::string who) {
 }
 
 bool ReplicaCore::awaits_skip() const {
-  return state_.may_get_past_failure() && !standby_.problem() &&
+  return state_.may_get_past_failure() && state_.failure()->is_undone && !standby_.problem() &&
          seams_.clock.now() < state_.failure()->at + kSkipPatience;
 }
 
@@ -225,6 +241,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
   }
   if (!stood) {
     note_failure_to_lead(stood.error());
+    if (state_.awaits_own_skips()) state_.forget();  // the log may lack their records
     // The state is saved before the caller hears of the failure, because it may end the process.
     views_.review();
     rescue_->hear(stood.error());
@@ -411,6 +428,10 @@ Task<Result<TxId>> ReplicaCore::acknowledged_if_behind() {
 
 wire::ProgramInfo ReplicaCore::program() const {
   wire::ProgramInfo info = info_of(state_.program());
+  info.build = state_.program().build();
+  if (state_.failure()) info.failed_at = state_.failure()->txid;
+  info.needs_image = state_.needs_image();
+  info.needs_vote = state_.dissent().has_value();
   if (std::optional<std::string> slow = state_.cost().complaint(seams_.clock.now()))
     info.warnings.push_back(*std::move(slow));
   if (std::optional<std::string> skips = state_.warning_of_skips())
@@ -513,6 +534,14 @@ Task<Result<void>> ReplicaCore::close(std::function<kj::Promise<void>()> leave) 
   auto sealed = co_await standby_.close();
   if (closed) closed = kj::mv(sealed);
   publish_unless_engine();  // the last view
+  if (links_ != nullptr && !config_.is_engine && state_.is_good() && state_.is_readable() &&
+      state_.is_past_skips() && !why_state_is_wrong()) {
+    links_->tell();  // the election begins meanwhile
+    const std::function<Task<Result<OpenedJournal>>()> open = [this] {
+      return standby_.open_apart();
+    };
+    co_await pass_state_on(seams_, config_, *this, state_, open);
+  }
   if (leave) co_await leave();
   auto starts = co_await rescue_->check_before_stop(!why_state_is_wrong());
   if (closed) closed = kj::mv(starts);

@@ -9,7 +9,7 @@
 // Owns:      the state, and the role that it is in.
 // Threads:   the event loop's.
 // Errors:    a standby that cannot read the journal tries again for ever, and status() says why.
-//            When apply() threw it does not lead, unless that transaction may still be skipped.
+//            When apply() threw it does not lead, unless it may still get past that transaction.
 // Invariant: one role at a time. The state holds committed transactions only, so no role has to
 //            take anything back.
 #pragma once
@@ -69,10 +69,7 @@ class ReplicaCore final : public LeaderOwner {
   void begin_following(MembersAhead ahead);
   // The other replicas are at these links, which know this one as `id`. The links outlive each
   // later call.
-  void meet_at(ReplicaLinks& links, Uuid id) {
-    links_ = &links;
-    id_ = id;
-  }
+  void meet_at(ReplicaLinks& links, Uuid id);
   // Returns the epoch of the new term. It first waits until the user has stopped the work of the
   // last term. `force`: see WriterClaim.
   Task<Result<Epoch>> lead(bool force = true, Caller caller = Caller::kOther);
@@ -99,6 +96,7 @@ class ReplicaCore final : public LeaderOwner {
   }
   bool is_engine() const { return config_.is_engine; }
   RoleTeller& teller() { return teller_; }
+  StateRescue& rescue() { return *rescue_; }
   // The worst problem of this replica. Its status, its reads and the elections all ask this.
   std::optional<ReplicaProblem> problem() const;
   // Why it cannot lead: it is closed, or its problem is at least kStopped.
@@ -109,10 +107,12 @@ class ReplicaCore final : public LeaderOwner {
   }
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
-  // See Standby::watch(). Logs a warning when the standby stalls.
+  // See Standby::watch() and Leader::hear(). Logs a warning when the standby stalls.
   void watch_following(const std::vector<wire::ReplicaInfo>& others,
                        std::chrono::nanoseconds stall_time);
   TxId applied() const { return state_.applied(); }
+  // See LiveState.
+  TxId confirmed() const { return state_.confirmed(); }
   bool is_loading() const { return state_.is_forgotten(); }
   // Resolves when a frame was applied, or another state was loaded.
   kj::Promise<void> when_applied() { return applied_.wait(); }
@@ -184,6 +184,7 @@ class ReplicaCore final : public LeaderOwner {
  private:
   kj::Promise<Result<LogPosition>> newest_end();
   Task<void> follow_anew();
+  Task<void> report_lack_of_memory();
   std::optional<Error> why_state_is_wrong() const;
   bool is_stalled() const;
   bool awaits_skip() const;
@@ -229,6 +230,7 @@ class ReplicaCore final : public LeaderOwner {
   std::optional<Error> failure_to_lead_;
   Epoch failed_in_;
   HealthWatch health_{seams_, config_.meter, [this] { return facts_for_health(); }};
+  kj::Promise<void> reports_ = nullptr;
   kj::Promise<void> reign_ = nullptr;  // waits for the end of the term
   kj::Promise<void> anew_ = nullptr;   // follows again with a new state; destroyed first
 };

@@ -15,6 +15,17 @@ namespace {
 
 // The pause before the standby opens a journal again that it could not read.
 constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
+// Between two looks for an image after a failure of apply(). The pause grows with the failure's
+// age.
+constexpr std::chrono::nanoseconds kImageLookMin = std::chrono::milliseconds(100);
+constexpr std::chrono::nanoseconds kImageLookMax = std::chrono::seconds(2);
+// Between two attempts at a transaction that has lacked memory. The pause doubles.
+constexpr std::chrono::nanoseconds kMemoryPauseMin = std::chrono::milliseconds(500);
+constexpr std::chrono::nanoseconds kMemoryPauseMax = std::chrono::seconds(16);
+
+std::chrono::nanoseconds next_attempt_after(const ApplyFailure& failure) {
+  return failure.at + std::clamp(failure.at - failure.first_at, kMemoryPauseMin, kMemoryPauseMax);
+}
 
 }  // namespace
 
@@ -71,8 +82,42 @@ Task<Result<void>> Standby::follow_once() {
                                                       state_.program().residue().is_comparable());
                                       });
   kj::Promise<Result<void>> following = follower_->run();
+  following = following.exclusiveJoin(until_healed());
   if (opened_.until_lost) following = following.exclusiveJoin(stop_at_loss());
   co_return co_await kj::mv(following);
+}
+
+// Protocol R171 and R172. Resolves when the failure of apply() has ended without a record, or the
+// state is forgotten. The follower has stopped then.
+Task<Result<void>> Standby::until_healed() {
+  const std::optional<ApplyFailure>& failure = state_.failure();
+  while (true) {
+    if (!failure) co_await state_.when_apply_fails();
+    const std::chrono::nanoseconds age = failure ? seams_.clock.now() - failure->at : kImageLookMin;
+    co_await seams_.clock.after(std::clamp(age / 8, kImageLookMin, kImageLookMax));
+    if (!failure) continue;
+    const TxId txid = failure->txid;
+    bool has_image = false;
+    if (state_.needs_image()) {
+      const Error why = error_of(*failure, state_.machine());
+      if (std::exchange(said_, why.text()) != why.text())
+        seams_.log(LogLevel::kWarning, why.text());
+      const Result<bool> brought =
+          co_await bring_image(seams_, *opened_.images, *opened_.journal, txid);
+      has_image = brought.value_or(false);
+    }
+    if (!failure || failure->txid != txid) continue;  // a record has come meanwhile
+    const bool is_due =
+        failure->lacks_memory() && seams_.clock.now() >= next_attempt_after(*failure);
+    // Unless somebody has applied the transaction, its leader may skip it. So only a candidate
+    // tries.
+    if (is_due && failure->was_searched && !failure->was_applied) state_.resume_search_for_skip();
+    if (!has_image && !(is_due && failure->was_applied)) continue;
+    co_await follower_->stop();
+    if (failure && has_image) state_.forget();
+    if (failure) state_.try_again();
+    co_return ok();
+  }
 }
 
 Task<Result<void>> Standby::stop_at_loss() {
@@ -97,16 +142,8 @@ Task<Result<void>> Standby::prepare() {
   }
   if (config_.is_engine) co_return ok();  // its leader loads the state
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
-  const TxId start = opened_.journal->start().txid;
-  const bool was_loaded = state_.is_good() || state_.failure();
-  if (was_loaded && state_.position().txid < start) {
-    seams_.log(
-        LogLevel::kWarning,
-        fmt::format("this standby has applied txid {}, and the log was purged up to txid {}: "
-                    "a newer image is loaded",
-                    state_.position().txid.value, start.value));
-    state_.forget();
-  }
+  if (!state_.is_forgotten() && state_.position().txid < opened_.journal->start().txid)
+    CO_TRY(co_await replace_purged_state());
   if (state_.failure() || (is_open && state_.is_good())) co_return ok();
   state_.open(seams_, config_.notes, *opened_.journal, config_.skip);
   StateRecovery recovery(seams_, *opened_.images, *opened_.journal, state_, config_.skip);
@@ -118,15 +155,30 @@ Task<Result<void>> Standby::prepare() {
   if (begun) state_.end_start();
   // A replica whose process died of a transaction stays up. So the operator's tools hear of that
   // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
-  // which the skip needs.
+  // which the skip needs, and one that can ask a leader for an image (R171).
   const std::optional<ApplyFailure>& failure = state_.failure();
-  const bool stays_up =
-      failure && (failure->cause == ApplyFailure::Cause::kDied ||
-                  (config_.has_node_beside && failure->may_be_skipped_as(failure->txid)));
+  const bool stays_up = failure && failure->is_in_apply() &&
+                        (failure->cause == ApplyFailure::Cause::kDied || config_.has_node_beside ||
+                         (failure->was_applied && opened_.meet));
   if (!begun && !stays_up) co_return begun;
   if (!begun)
     seams_.log(LogLevel::kError, begun.error().within("this replica is ineligible").text());
   checks_.note_made_anew(recovery.state().image);
+  co_return ok();
+}
+
+// The old state may be the last copy, so it stays until the host has a good image (R171).
+Task<Result<void>> Standby::replace_purged_state() {
+  const TxId start = opened_.journal->start().txid;
+  const std::string what =
+      fmt::format("this standby has applied txid {}, and the log was purged up to txid {}",
+                  state_.position().txid.value, start.value);
+  CO_ASSIGN_OR_RETURN(const bool has_image,
+                      co_await bring_image(seams_, *opened_.images, *opened_.journal, start));
+  if (!has_image)
+    co_return fail(ErrorCode::kDamaged, what + ", and no image at or above that can be used");
+  seams_.log(LogLevel::kWarning, what + ": a newer image is loaded");
+  state_.forget();
   co_return ok();
 }
 
@@ -197,8 +249,14 @@ Task<Result<void>> Standby::close() {
 void Standby::watch(const std::vector<wire::ReplicaInfo>& others,
                     std::chrono::nanoseconds stall_time) {
   if (opened_.journal.get() != nullptr && opened_.committed) committed_ = opened_.committed();
-  const bool has_more = committed_ > state_.applied() || members_are_ahead();
-  watch_.look(state_.applied(), has_more, others, stall_time);
+  const bool has_more = committed_ > reached() || (ahead_ && !ahead_(reached()).empty());
+  watch_.look(reached(), has_more, others, stall_time);
+}
+
+// A standby that has the frames, and waits for the word of their leader, is not stalled (R170).
+TxId Standby::reached() const {
+  const bool waits = follower_.get() != nullptr && follower_->awaits_leader();
+  return waits ? follower_->committed() : state_.applied();
 }
 
 kj::Promise<Result<Outcome>> Standby::outcome(Ticket ticket) {

@@ -1,6 +1,7 @@
 // The role of a replica that does not lead. It opens the journal, loads an image and the log behind
 // it, and then applies each committed frame. After a failure it opens the journal anew, and goes on
-// with the state that it has. When the replica campaigns, the leader takes the open journal.
+// with the state that it has. After a failure of apply() it tries again, or loads a newer image.
+// When the replica campaigns, the leader takes the open journal.
 //
 // Owns:    the open journal and its images, while no leader has them.
 // Threads: the event loop's.
@@ -107,6 +108,9 @@ class Standby {
   // Closes the journal, if it is open.
   Task<Result<void>> close();
 
+  // Opens the journal for another use. The role does not keep the result.
+  Task<Result<OpenedJournal>> open_apart() const { return open_(); }
+
   // Its journal is null while a leader has it, and while it cannot be read.
   OpenedJournal& opened() { return opened_; }
   const OpenedJournal& opened() const { return opened_; }
@@ -117,7 +121,7 @@ class Standby {
   // Notes whether the state has advanced. After `stall_time` without progress, while more is
   // committed, the standby is stalled (R90, R91).
   void watch(const std::vector<wire::ReplicaInfo>& others, std::chrono::nanoseconds stall_time);
-  bool is_stalled() const { return watch_.is_stalled_at(state_.applied()); }
+  bool is_stalled() const { return watch_.is_stalled_at(reached()); }
   bool members_are_ahead() const { return ahead_ && !ahead_(state_.applied()).empty(); }
 
   // As Journal's. Errors: kBusy: the journal is not open, or the role has changed.
@@ -130,6 +134,9 @@ class Standby {
   Task<void> keep_following();
   Task<Result<void>> follow_once();
   Task<Result<void>> stop_at_loss();
+  Task<Result<void>> until_healed();
+  Task<Result<void>> replace_purged_state();
+  TxId reached() const;
   Task<void> report_load();
   Task<Result<void>> forget_doubted_state();
   void note(const Error& problem);

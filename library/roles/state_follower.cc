@@ -62,7 +62,6 @@ Task<bool> StateFollower::take(std::vector<FrameView> frames) {
     unapplied_bytes_ += frame.header->frame_bytes();
     unapplied_.push_back(std::move(frame));
   }
-  if (must_load) state_.forget();
   if (must_load || (state_.is_good() && has_dropped_frames_)) co_return false;
   co_await apply_unapplied();
   if (!state_.is_good() &&
@@ -77,7 +76,7 @@ Task<bool> StateFollower::take(std::vector<FrameView> frames) {
 Task<void> StateFollower::apply_unapplied() {
   std::uint64_t since_turn = 0;
   if (state_.is_good()) apply_.resume();
-  while (state_.is_good() && !unapplied_.empty()) {
+  while (state_.is_good() && !unapplied_.empty() && !awaits_leader()) {
     const FrameView frame = unapplied_.front();
     since_turn += frame.header->transactions;
     const std::optional<CheckpointMark> mark = mark_in(frame);
@@ -92,6 +91,10 @@ Task<void> StateFollower::apply_unapplied() {
     since_turn = 0;
     co_await seams_.clock.after(std::chrono::nanoseconds(0));
   }
+}
+
+bool StateFollower::awaits_leader() const {
+  return state_.is_good() && !unapplied_.empty() && !state_.may_apply(*unapplied_.front().header);
 }
 
 void StateFollower::hear(const std::vector<FrameView>& frames) {

@@ -5,7 +5,8 @@
 // Errors:    of run(): those of the reader. When apply() throws, the follower only looks for the
 //            record that skips the transaction. A state that has undone the transaction then goes
 //            on. Any other state is forgotten, for it must be made anew (protocol R49, R153).
-// Invariant: a frame is applied whole, unless apply() throws in it.
+// Invariant: a frame is applied whole, unless apply() throws in it. A frame of another build's
+//            leader waits until the log shows that this leader has applied it (R170).
 #pragma once
 
 #include <kj/async.h>
@@ -43,6 +44,8 @@ class StateFollower final : private ApplyQueue::Listener {
 
   // The highest txid that is known to be committed.
   TxId committed() const { return committed_; }
+  // The next frame waits for the word of its leader.
+  bool awaits_leader() const;
   // For how long the oldest transaction is known that is committed and not applied; 0: none is.
   std::chrono::nanoseconds behind_for() const;
 
@@ -68,7 +71,7 @@ class StateFollower final : private ApplyQueue::Listener {
   const OnMark on_mark_;
   TxId committed_;
   std::deque<Heard> heard_;  // and not applied
-  std::deque<FrameView> unapplied_;  // they wait for the record of a skip
+  std::deque<FrameView> unapplied_;  // they wait for a skip, or for the word of their leader
   std::uint64_t unapplied_bytes_ = 0;
   bool has_dropped_frames_ = false;
   bool taking_ = false;      // frames are being applied

@@ -35,9 +35,11 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
   const std::string thrown =
       failure.thrown == std::bad_alloc().what() ? failure.thrown : confidential(failure.thrown);
   if (failure.cause == ApplyFailure::Cause::kOutOfMemory)
-    return Error(ErrorCode::kRefused, fmt::format("out of memory at transaction {} ({}); nothing "
-                                                  "is lost: restart this process with more memory",
-                                                  txid, thrown));
+    return Error(ErrorCode::kRefused,
+                 fmt::format("out of memory at transaction {} ({}); nothing is lost, and a replica "
+                             "tries again; if the failure stays, give the process more memory "
+                             "(docs/operating/failures.md)",
+                             txid, thrown));
   const std::string name = machine.schema().name;
   if (failure.cause == ApplyFailure::Cause::kOutdated)
     return Error(ErrorCode::kRefused,
@@ -58,14 +60,25 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
             "(`varve ha checkpoint`), or start once with Options::accept_changed_replay",
             name, txid, failure.thrown));
   const bool has_died = failure.cause == ApplyFailure::Cause::kDied;
-  return Error(
-      ErrorCode::kRefused,
-      fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; the "
-                  "transaction is durable, so every start meets it again: print it with `varve log "
-                  "cat --from {2} --to {2} DIR` (of a quorum: `varve journal follow`), then repair "
-                  "apply(), or run `varve ha skip {2}`, or start once with "
-                  "Options::skip_transaction = {2} (docs/operating/failures.md)",
-                  name, has_died ? "died" : "threw", txid, has_died ? failure.thrown : thrown));
+  const std::string advice =
+      failure.was_applied
+          ? fmt::format(
+                "another process has applied it, so a standby loads a newer image from its "
+                "leader; if nobody leads, start the build that has applied it, which loses "
+                "nothing; `varve ha skip --force {0}`, or one start with "
+                "Options::skip_transaction = {0}, loses its effect",
+                txid)
+          : fmt::format(
+                "a replica of its leader's build skips it; if none does, start that build, "
+                "or repair apply(), or run `varve ha skip {0}`, or start once with "
+                "Options::skip_transaction = {0}",
+                txid);
+  return Error(ErrorCode::kRefused,
+               fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; "
+                           "{4}; print it with `varve log cat --from {2} --to {2} JOURNAL` "
+                           "(docs/operating/failures.md)",
+                           name, has_died ? "died" : "threw", txid,
+                           has_died ? failure.thrown : thrown, advice));
 }
 
 }  // namespace varve

@@ -22,19 +22,24 @@ struct ApplyFailure {
   };
 
   // In the other cases the transaction is sound, and the program is the wrong one.
-  bool may_be_skipped_as(TxId named) const {
-    return txid == named &&
-           (cause == Cause::kThrew || cause == Cause::kDied || cause == Cause::kOutOfMemory);
+  bool is_in_apply() const {
+    return cause == Cause::kThrew || cause == Cause::kDied || lacks_memory();
   }
+  bool lacks_memory() const { return cause == Cause::kOutOfMemory; }
+  bool may_be_skipped_as(TxId named) const { return txid == named && is_in_apply(); }
 
   TxId txid;
   std::string thrown;  // what the exception says, or else the reason
   Cause cause = Cause::kThrew;
-  // The rest is of kThrew.
+  // The rest is of the causes that is_in_apply() names.
   bool is_undone = false;  // the state is that before the transaction (R150)
   Epoch epoch{};           // of the transaction
+  bool is_expiry = false;
   std::chrono::nanoseconds at{0};
-  bool was_searched = false;  // this replica has won the whole log, and has found no skip
+  std::chrono::nanoseconds first_at{0};  // of the first failure at this transaction
+  bool is_repeated = false;
+  bool was_applied = false;   // by somebody, so its submitter may have heard of a success
+  bool was_searched = false;  // this replica has won the whole log, and could not get past it
 };
 
 // Precondition: an exception is being handled.

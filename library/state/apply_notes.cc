@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <span>
 
@@ -76,19 +75,6 @@ void ApplyNotes::count_death() {
 void ApplyNotes::forget_deaths() {
   page_->died_at = TxId{0};
   page_->deaths = 0;
-}
-
-// The epoch is written last, so a crash in between proves nothing of the new term.
-void ApplyNotes::begin_term(Epoch epoch, TxId applied) {
-  page_->term = {options_.build, options_.boot, Epoch(), applied};
-  std::atomic_signal_fence(std::memory_order_seq_cst);
-  page_->term.epoch = epoch;
-}
-
-bool ApplyNotes::has_not_answered(TxId txid, Epoch epoch) const {
-  const ApplyNotesPage::Term& term = page_->term;
-  return term.epoch == epoch && term.answered < txid && term.build == options_.build &&
-         term.boot == options_.boot;
 }
 
 void ApplyNotes::begin_at(TxId txid) {

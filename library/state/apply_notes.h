@@ -3,8 +3,8 @@
 // at one transaction does not apply it again (protocol R87). Second, the position and the checksums
 // of the state are noted after each frame. A new build stops if its replay reaches that position
 // with other checksums (R86). For a state without checksums the page has digests of the replies
-// instead. A leader also notes how far it has answered, so that its next process may skip a later
-// transaction (R154).
+// instead. The page also says how far this host has applied the log, so that no later process skips
+// a transaction below that (R154).
 //
 // Owns:    one mapped page beside the images. Its layout is in docs/internals/formats.md.
 // Threads: the event loop's.
@@ -15,6 +15,7 @@
 
 #include <kj/memory.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -38,7 +39,6 @@ struct ApplyNotesOptions {
   // See MemoryFacts.
   std::uint32_t memory_limit_mib = 0;
   std::uint32_t memory_kills = 0;
-  std::uint64_t boot = 0;
 };
 
 struct ApplyNotesPage {
@@ -53,13 +53,6 @@ struct ApplyNotesPage {
     std::uint64_t part_count = 0;
     std::array<Part, 246> parts;
   };
-  // The last term in which a process with this page has served.
-  struct Term {
-    std::uint64_t build = 0;
-    std::uint64_t boot = 0;  // after another start of the machine the page may be stale
-    Epoch epoch;
-    TxId answered;  // no submitter has heard of a later transaction
-  };
 
   std::array<char, 8> magic = {'V', 'A', 'R', 'V', 'E', 'A', 'P', '1'};
   Uuid namespace_id;
@@ -71,7 +64,8 @@ struct ApplyNotesPage {
   std::uint32_t memory_limit_mib = 0;  // at the start of that process; 0: both are unknown
   std::uint32_t memory_kills = 0;
   State state;
-  Term term;
+  std::array<std::uint64_t, 3> unused{};
+  TxId applied;  // the highest transaction that a process of this host could have answered
 };
 static_assert(sizeof(ApplyNotesPage) == 4096);
 
@@ -96,11 +90,9 @@ class ApplyNotes {
   bool kills(TxId txid) const { return txid == page_->died_at && page_->deaths >= 2; }
   const std::string& path() const { return options_.path; }
 
-  // A leader calls the first before it serves, and the second before it answers up to `txid`.
-  void begin_term(Epoch epoch, TxId applied);
-  void note_answers(TxId txid) { page_->term.answered = txid; }
-  // True only if this replica has logged the transaction, and has told nobody of its result.
-  bool has_not_answered(TxId txid, Epoch epoch) const;
+  // Call it before anybody hears of the transaction's result.
+  void note_applied(TxId txid) { page_->applied = std::max(page_->applied, txid); }
+  bool has_applied(TxId txid) const { return txid <= page_->applied; }
 
   // The log has shown that this process's state is wrong, so no later start must compare with it.
   void forget_own_state() {

@@ -76,12 +76,19 @@ Task<void> ApplyQueue::run() {
       CHECK(cursor.next() && frame.completions.empty(), index);
     if (!broken_ && kind != FrameKind::kData && cursor.next()) {
       const auto began = seams_.clock.now();
-      if (!state_.apply_record(kind, cursor)) skip_or_break(cursor);
+      const bool is_applied = state_.apply_record(kind, cursor);
       busy_for_ += seams_.clock.now() - began;
+      if (!is_applied) co_await skip_or_break(cursor);
     }
     while (!broken_) {
       apply_slice(frame, cursor, index);
-      if (broken_ || index == all) break;
+      if (state_.failure()) {
+        const Skip* const skip = co_await skip_or_break(cursor);
+        if (skip == nullptr) break;
+        answer(frame, cursor, index++, fail(refusal_of_skipped(skip->txid, skip->reason)));
+        if (index < all && busy_for_ < ApplyCost::kSlice) continue;
+      }
+      if (index == all) break;
       if (held_for_ >= kAnswerDelayMax) answer_held();
       listener_.on_slice();
       // The loop sees what the disk has done meanwhile.
@@ -118,52 +125,65 @@ kj::Promise<void> ApplyQueue::end_slice(bool leads) {
                                     : std::chrono::nanoseconds(0));
 }
 
+// After a failure the cursor and `index` stand at the transaction that has failed.
 void ApplyQueue::apply_slice(Waiting& frame, TransactionCursor& cursor, std::size_t& index) {
   const std::size_t begin = index;
   const std::size_t all = to_apply(*frame.frame.header);
   const std::size_t end = frame.at_once ? all : std::min(all, index + kSliceTransactions);
   if (begin == end) return;
   const auto began = seams_.clock.now();
-  const bool has_viewers = listener_.has_viewers();
   std::chrono::nanoseconds took{0};
+  std::size_t tried = 0;
   for (; index < end && took < ApplyCost::kSlice; ++index, took = seams_.clock.now() - began) {
     CHECK(cursor.next());
     auto done = state_.apply(cursor);
-    if (!done) {
-      const Skip* const skip = skip_or_break(cursor);
-      if (skip == nullptr) return;
-      done = fail(refusal_of_skipped(skip->txid, skip->reason));
-    }
+    ++tried;
     const auto applied_at = seams_.clock.now();
     state_.cost().apply_times.add(applied_at - began - took);
+    if (!done) {
+      took = applied_at - began;
+      break;
+    }
     if (frame.completions.empty()) continue;
     if (const auto since = frame.completions[index].submitted_at(); since.count() != 0)
       state_.cost().submit_times.add(applied_at - since);
-    if (has_viewers || !own_skips_.empty() || !held_.empty()) {
-      held_.push_back({std::move(frame.completions[index]),
-                       *std::move(done),
-                       {cursor.txid(), cursor.epoch(), frame.frame.header->self}});
-      continue;
-    }
-    state_.notes().note_answers(cursor.txid());
-    tell(frame.completions[index], *std::move(done));
+    answer(frame, cursor, index, *std::move(done));
   }
   busy_for_ += took;
   if (!held_.empty()) held_for_ += took;
-  state_.cost().note(seams_, index - begin, took);
-  cost_ += (static_cast<double>(took.count()) / static_cast<double>(index - begin) - cost_) / 8;
+  state_.cost().note(seams_, tried, took);
+  cost_ += (static_cast<double>(took.count()) / static_cast<double>(tried) - cost_) / 8;
+}
+
+void ApplyQueue::answer(Waiting& frame, const TransactionCursor& transaction, std::size_t index,
+                        Result<Committed>&& result) {
+  if (frame.completions.empty()) return;
+  if (!listener_.has_viewers() && own_skips_.empty() && held_.empty())
+    return tell(frame.completions[index], std::move(result));
+  held_.push_back({std::move(frame.completions[index]),
+                   std::move(result),
+                   {transaction.txid(), transaction.epoch(), frame.frame.header->self}});
 }
 
 // Null: the queue is broken.
-const Skip* ApplyQueue::skip_or_break(const TransactionCursor& transaction) {
+Task<const Skip*> ApplyQueue::skip_or_break(const TransactionCursor& transaction) {
   answer_held();  // these do not depend on the record
-  std::optional<Skip> skip =
-      listener_.leads() ? state_.skip_own_failure(transaction) : std::nullopt;
-  if (!skip) return note_failure(), nullptr;
+  bool skips = listener_.leads() && state_.failure()->is_undone;
+  // A standby may have had the memory, and may have shown the transaction to a reader (R172).
+  if (skips && state_.failure()->lacks_memory()) {
+    const bool was_applied = co_await listener_.has_standby_applied(transaction.txid());
+    if (was_applied) state_.end_search_for_skip(true);
+    skips = !was_applied;
+  }
+  if (!skips) {
+    note_failure();
+    co_return nullptr;
+  }
   // The state shows to no reader meanwhile, so only the frames that are here now may follow.
   if (own_skips_.empty()) frames_ahead_ = waiting_.size();
-  own_skips_.push_back({*skip, listener_.append_skip(*skip)});
-  return &own_skips_.back().skip;
+  const Skip skip = state_.skip_own_failure(transaction);
+  own_skips_.push_back({skip, listener_.append_skip(skip)});
+  co_return &own_skips_.back().skip;
 }
 
 // Without its records the state is one that the log does not give.
@@ -186,7 +206,6 @@ Task<void> ApplyQueue::await_own_skips() {
 
 void ApplyQueue::answer_held() {
   if (held_.empty() || !own_skips_.empty()) return;
-  if (!state_.is_forgotten()) state_.notes().note_answers(held_.back().ticket.txid);
   if (listener_.has_viewers()) listener_.publish_view();
   for (Held& held : held_) tell(held.done, std::move(held.result));
   held_.clear();
@@ -231,6 +250,7 @@ FrozenState ApplyQueue::freeze_now() {
   frozen.point = ImagePoint{journal_.namespace_id(), journal_.lineage(), state_.position(),
                             journal_.configuration(), state_.program().own_for_images()};
   frozen.declare = state_.freeze();
+  listener_.on_frozen();
   return frozen;
 }
 

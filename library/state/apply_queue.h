@@ -56,6 +56,10 @@ class ApplyQueue {
     virtual bool leads() const { return false; }
     // Resolves with the txid of the record, when that is committed.
     virtual kj::Promise<Result<TxId>> append_skip(const Skip& /*skip*/) { return kj::NEVER_DONE; }
+    // Resolves when that is known, or when the standbys have been silent for too long (R172).
+    virtual kj::Promise<bool> has_standby_applied(TxId /*txid*/) { return false; }
+    // An image may be made of the state as it is now.
+    virtual void on_frozen() {}
     // Whether the program takes views. Then publish_view() comes before the answers (R160).
     virtual bool has_viewers() const { return false; }
     virtual void publish_view() {}
@@ -113,8 +117,10 @@ class ApplyQueue {
   bool soon_applied() const;
   Task<void> run();
   void apply_slice(Waiting& frame, TransactionCursor& cursor, std::size_t& index);
+  void answer(Waiting& frame, const TransactionCursor& transaction, std::size_t index,
+              Result<Committed>&& result);
   kj::Promise<void> end_slice(bool leads);
-  const Skip* skip_or_break(const TransactionCursor& transaction);
+  Task<const Skip*> skip_or_break(const TransactionCursor& transaction);
   Task<void> await_own_skips();
   void answer_held();
   void note_failure();

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "journal/recovery_writer.h"
 
 namespace varve {
 
@@ -14,24 +13,12 @@ std::optional<KnownSkip> LaterRecords::note(const FrameView& frame) {
   if (changes_state(kind) || kind == FrameKind::kCheckpointMark || kind == FrameKind::kChecksums)
     served_ = std::max(served_, Epoch{frame.header->epoch});
   if (kind == FrameKind::kCheckpointMark) applied_ = std::max(applied_, txid);  // R155
-  if (kind != FrameKind::kSkip && kind != FrameKind::kChecksums && kind != FrameKind::kEpochStart)
-    return std::nullopt;
+  if (kind != FrameKind::kSkip && kind != FrameKind::kChecksums) return std::nullopt;
   TransactionCursor record = frame.transactions();
   CHECK(record.next(), txid.value);
 
-  if (kind == FrameKind::kEpochStart) {
-    const EpochStart start = decode_epoch_start(record.bytes()).value_or(EpochStart());
-    if (start.name.starts_with(kRecoveryWriterPrefix)) cut_at_ = std::max(cut_at_, txid);
-    return std::nullopt;
-  }
   if (kind == FrameKind::kChecksums) {
-    if (txid <= last_checksums_) return std::nullopt;
-    const Checksums logged = decode_checksums(record.bytes()).value_or(Checksums());
-    // A leader frames such a record only after it has applied the one before.
-    applied_ = std::max(applied_, logged.is_current ? txid : last_checksums_);
-    last_checksums_ = txid;
-    last_build_ = logged.build;
-    if (logged.overrides) overridden_at_ = txid;
+    note(txid, record.epoch(), decode_checksums(record.bytes()).value_or(Checksums()));
     return std::nullopt;
   }
   const Result<Skip> skip = decode_skip(record.bytes());
@@ -39,6 +26,17 @@ std::optional<KnownSkip> LaterRecords::note(const FrameView& frame) {
   const auto [known, is_new] = skips_.try_emplace(skip->txid, KnownSkip{*skip, txid});
   known->second.record = std::max(known->second.record, txid);
   return is_new ? std::optional(known->second) : std::nullopt;
+}
+
+void LaterRecords::note(TxId txid, Epoch epoch, const Checksums& logged) {
+  if (txid <= last_checksums_) return;
+  served_ = std::max(served_, epoch);
+  // A leader frames such a record only after it has applied the one before.
+  applied_ = std::max(applied_, logged.is_current ? txid : last_checksums_);
+  last_checksums_ = txid;
+  epoch_of_checksums_ = epoch;
+  build_ = logged.build;
+  if (logged.overrides) overridden_at_ = txid;
 }
 
 void LaterRecords::pass(const KnownSkip& passed) {

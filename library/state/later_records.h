@@ -1,5 +1,5 @@
 // What the frames beyond a state say about the transactions that the state has yet to apply, or has
-// failed at (protocol R49, R153, R156).
+// failed at (protocol R49, R153, R154, R156, R170).
 //
 // Threads:   the event loop's.
 // Invariant: noting a frame again changes nothing.
@@ -24,6 +24,8 @@ class LaterRecords {
  public:
   // Returns the skip of this frame, unless its transaction was known to be skipped.
   std::optional<KnownSkip> note(const FrameView& frame);
+  // A leader reads no frames, so it notes its own records here.
+  void note(TxId txid, Epoch epoch, const Checksums& logged);
   // The state has passed this record.
   void pass(const KnownSkip& passed);
 
@@ -33,20 +35,19 @@ class LaterRecords {
   // Whether a leader has applied this transaction of that epoch, and has gone on. Its skip would be
   // known by now.
   bool was_applied(TxId txid, Epoch epoch) const { return txid <= applied_ || epoch < served_; }
-  // Whether a restore has cut the log after this transaction, and so may have cut its skip off. A
-  // build other than the last leader's may throw where that leader did not.
-  bool may_have_lost_skip(TxId txid, std::uint64_t build) const {
-    return txid < cut_at_ && last_build_.value_or(build) == build;
+  // Whether the log shows that the leader of this epoch had that build.
+  bool was_led_by(Epoch epoch, std::uint64_t build) const {
+    return epoch == epoch_of_checksums_ && build == build_;
   }
 
  private:
   SkippedTransactions skips_;
   TxId overridden_at_;
   TxId last_checksums_;
-  std::optional<std::uint64_t> last_build_;  // of that record
-  TxId cut_at_;                              // the first record of the last restore
-  TxId applied_;                             // by a leader
-  Epoch served_;                             // the last one whose leader had the whole state
+  Epoch epoch_of_checksums_;  // these two are of that record
+  std::uint64_t build_ = 0;
+  TxId applied_;  // by a leader
+  Epoch served_;  // the last one whose leader had the whole state
 };
 
 }  // namespace varve

@@ -70,8 +70,10 @@ Status::Memory LiveState::memory() const {
 }
 
 void LiveState::forget() {
+  applied_ = confirmed();  // the replica reports this txid during the load
   loaded_ = false;
   awaits_own_skips_ = false;
+  unconfirmed_.reset();
   failure_.reset();
   on_change_();
 }
@@ -79,6 +81,7 @@ void LiveState::forget() {
 void LiveState::begin_at(LogPosition position) {
   set_loading(false);
   loaded_ = true;
+  is_being_replaced_ = false;
   ++generation_;
   failure_.reset();
   position_ = position;
@@ -92,12 +95,19 @@ void LiveState::begin_at(LogPosition position) {
   on_change_();
 }
 
+// The published view goes now, so that the memory never has two states (R171).
+void LiveState::begin_replacement() {
+  is_being_replaced_ = true;
+  on_change_();
+}
+
 Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
   set_loading(true);
   clients_.load(source);
   TRY(program_.load(source, written));
   TRY(image_.emplace(source).compare(written, program_));
   image_checksums_ = options_.accepts_changed_replay ? 0 : checksums_in(source, options_.build);
+  begin_replacement();
   TRY(machine_.load(*image_).map_error(error_of_program));
 #ifdef __GLIBC__
   // Other threads build the new state, and glibc would not give them the memory of the old one.
@@ -126,6 +136,7 @@ Result<void> LiveState::reset() {
   set_loading(true);
   clients_.reset();
   program_.reset();
+  begin_replacement();
   reset_state_of(machine_);
   return maps_ == nullptr ? ok() : detail::MapSet::of(*maps_).check_constructor();
 }
@@ -138,11 +149,12 @@ void LiveState::stop_as_outdated(TxId txid, std::string why) {
 bool LiveState::run(const TransactionCursor& transaction, const std::function<void()>& function) {
   const TxId txid = transaction.txid();
   if (notes_.kills(txid)) [[unlikely]] {
-    failure_ = ApplyFailure{txid,
-                            fmt::format("the process has ended there twice (to let this build try "
-                                        "again, remove {})",
-                                        notes_.path()),
-                            ApplyFailure::Cause::kDied};
+    note_failure({txid,
+                  fmt::format("the process has ended there twice (to let this build try again, "
+                              "remove {})",
+                              notes_.path()),
+                  ApplyFailure::Cause::kDied},
+                 transaction);
     return false;
   }
   notes_.enter(txid);
@@ -157,11 +169,11 @@ bool LiveState::run(const TransactionCursor& transaction, const std::function<vo
     function();
     changed_at_ = txid;
     program_.facts().count_input(transaction, false);
+    if (!awaits_own_skips_ && !unconfirmed_) notes_.note_applied(txid);
   } catch (...) {
-    failure_ = failure_of_apply(txid);
-    failure_->is_undone = hooks.has_undone && failure_->cause == ApplyFailure::Cause::kThrew;
-    failure_->epoch = transaction.epoch();
-    if (seams_) failure_->at = seams_->clock.now();
+    ApplyFailure failure = failure_of_apply(txid);
+    failure.is_undone = hooks.has_undone;
+    note_failure(std::move(failure), transaction);
     hooks.wall_us = wall_us_before;
   }
   hooks.submitter = {};
@@ -301,6 +313,7 @@ bool LiveState::apply_expiry(const TransactionCursor& record) {
 bool LiveState::apply_checksums(const TransactionCursor& record) {
   const TxId txid = record.txid();
   const Checksums logged = decode_checksums(record.bytes()).value_or(Checksums());
+  later_.note(txid, record.epoch(), logged);
   if (program_.facts().has_old_rules()) {
     program_.facts().begin_new_rules();
     changed_at_ = txid;

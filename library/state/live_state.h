@@ -3,8 +3,8 @@
 //
 // Threads:   the event loop's.
 // Errors:    when apply() throws, failure() says where, and nothing more may be applied. A state
-//            that has undone the transaction goes on when a record skips it. Any other must be
-//            loaded anew. The same holds when the program is outdated.
+//            that has undone the transaction goes on when a record skips it, or after try_again().
+//            Any other must be loaded anew. The same holds when the program is outdated.
 // Invariant: position().txid <= applied(); the two differ only while a frame is applied in part.
 #pragma once
 
@@ -16,6 +16,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/signal.h"
 #include "checkpointer/log_growth.h"
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
@@ -62,17 +63,24 @@ class LiveState {
   StateMachine& machine() const { return machine_; }
   // The machine has the state of the log at position().
   bool is_good() const { return loaded_ && !failure_; }
-  // A view may show the machine: it has the state of the log at applied().
-  bool is_readable() const {
+  // The machine has the state of the log at applied(), so it needs no load.
+  bool is_whole() const {
     return loaded_ && !awaits_own_skips_ && (!failure_ || failure_->is_undone);
   }
+  // A view may show the machine.
+  bool is_readable() const { return is_whole() && !unconfirmed_; }
   // Before the first begin_at(), and from forget() to the next one.
   bool is_forgotten() const { return !loaded_; }
+  // The part of that time in which the machine is being filled anew.
+  bool is_being_replaced() const { return is_being_replaced_; }
   const std::optional<ApplyFailure>& failure() const { return failure_; }
+  kj::Promise<void> when_apply_fails() { return failed_.wait(); }
   // The end of the last frame that was applied whole.
   const LogPosition& position() const { return position_; }
   // The last transaction that was applied.
   TxId applied() const { return applied_; }
+  // The same, without the transactions that no reader may see yet. Other replicas hear this txid.
+  TxId confirmed() const { return awaits_own_skips_ || unconfirmed_ ? confirmed_ : applied_; }
   // An image of this txid or a later one has the present state.
   TxId changed_at() const { return changed_at_; }
   // Of all transactions that were applied here.
@@ -86,23 +94,42 @@ class LiveState {
   TxId wants_image_after() const { return std::max(upgraded_at_, operator_skip_); }
   TxId upgraded_at() const { return upgraded_at_; }
 
-  // --- Skipped transactions (protocol R49, R152 to R155) ---
+  // --- Skipped transactions (protocol R49, R152 to R155, R170 to R172) ---
 
   // For each frame that a standby or a start reads, before it is applied. It may end a failure().
   // False: a record skips a transaction that the state has, so the state must be loaded anew.
   bool foresee(const FrameView& frame);
   const SkippedTransactions& skips() const { return later_.skips(); }
-  // The failure is undone, and its leader may still skip it, or may have done so unseen.
+  // False: the frame's leader may have another build, and may still skip what this build applies.
+  bool may_apply(const FrameHeader& frame) const;
+  // The writer applies such a frame all the same. The state is not readable until the log shows
+  // that a leader has applied the frame.
+  void apply_unconfirmed(const FrameHeader& frame);
+  bool has_unconfirmed() const { return unconfirmed_.has_value(); }
+  // Makes the state readable again. foresee() calls it when the log has that proof.
+  void confirm_applied();
+  // A record may still skip the failed transaction, or a candidate may get past it.
   bool may_get_past_failure() const;
-  // The same, and this replica has logged the transaction, and has told nobody of it.
+  // All that this host knows lets it skip the failed transaction as a successor.
   bool may_skip_failure() const;
-  // This replica has won the whole log, which has no record for the failure.
-  void end_search_for_skip();
+  // Only a newer image or an operator can get the state past its failure.
+  bool needs_image() const;
+  // This replica has won the whole log, and could not get past the failure. `was_applied`: another
+  // replica has applied the transaction.
+  void end_search_for_skip(bool was_applied);
+  // After a lack of memory: this replica may campaign again, and then tries the transaction anew.
+  void resume_search_for_skip();
+  // Ends the failure, so that its transaction comes again. False: the state is forgotten.
+  bool try_again();
   // The record for the failure.
   Skip skip_of_failure(bool is_automatic) const;
-  // A leader goes on after its own failure, before the record is committed. nullopt: it must not.
-  // The state is not readable until confirm_own_skips(). If a record fails, call forget().
-  std::optional<Skip> skip_own_failure(const TransactionCursor& transaction);
+  // A writer goes on after its own failure, before the record is committed. The state is not
+  // readable until confirm_own_skips(). If a record fails, call forget().
+  // Precondition: the failure is undone.
+  Skip skip_own_failure(const TransactionCursor& transaction);
+  bool awaits_own_skips() const { return awaits_own_skips_; }
+  // For such a record that foresee() will get too.
+  void note_own_skip(const FrameView& record) { later_.note(record); }
   void confirm_own_skips(TxId last_record);
   // No image may come from between a skipped transaction and its record.
   bool is_past_skips() const { return !awaits_own_skips_ && position_.txid >= last_skip_; }
@@ -110,7 +137,6 @@ class LiveState {
   void count_own_skip(const Skip& skip);
   // For `varve ha status`, for an hour after the last one.
   std::optional<std::string> warning_of_skips() const;
-  ApplyNotes& notes() { return notes_; }
 
   const LoggedChecksums& checksums() const { return checksums_; }
   // Why the state differs from that of a leader of the same build. A vote decides which is right.
@@ -167,6 +193,8 @@ class LiveState {
   const Skip* known_skip_of(TxId txid);
   ClientTable::Request request_of(const TransactionCursor& transaction) const;
   bool run(const TransactionCursor& transaction, const std::function<void()>& function);
+  void note_failure(ApplyFailure failure, const TransactionCursor& transaction);
+  void begin_replacement();
   bool is_fit_to_apply(TxId txid, Bytes transaction);
   bool apply_version(const TransactionCursor& record);
   bool apply_expiry(const TransactionCursor& record);
@@ -189,7 +217,11 @@ class LiveState {
   const std::function<void()> on_change_;
   bool is_owned_ = false;  // between open() and close()
   bool loaded_ = false;
+  bool is_being_replaced_ = false;
   std::optional<ApplyFailure> failure_;
+  Signal failed_;
+  TxId failed_at_;  // these two outlive a failure, to tell when it repeats
+  std::chrono::nanoseconds first_failed_at_{0};
   std::optional<Unlogged> unlogged_;
   LogPosition position_;
   TxId applied_;
@@ -199,6 +231,8 @@ class LiveState {
   TxId last_skip_;      // the newest record of a skip
   TxId operator_skip_;  // the same, of an operator
   bool awaits_own_skips_ = false;
+  std::optional<LogPosition> unconfirmed_;  // the last frame of apply_unconfirmed()
+  TxId confirmed_;                          // counts only while one of these two is set
   Status::Skips own_skips_;
   std::chrono::nanoseconds skipped_at_{0};
   bool is_starting_ = true;

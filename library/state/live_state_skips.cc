@@ -1,7 +1,9 @@
-// The part of a LiveState that gets past a transaction: protocol R49, and R152 to R155.
+// The part of a LiveState that gets past a transaction: protocol R49, R152 to R155, and R170 to
+// R172.
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "library/state/apply_scope.h"
@@ -15,15 +17,55 @@ bool LiveState::foresee(const FrameView& frame) {
   if (failure_ && failure_->cause == ApplyFailure::Cause::kChanged &&
       failure_->txid < later_.overridden_at())
     failure_.reset();
+  if (failure_ && failure_->is_in_apply() && later_.was_applied(failure_->txid, failure_->epoch))
+    failure_->was_applied = true;
+  if (unconfirmed_ && later_.was_applied(unconfirmed_->txid, unconfirmed_->epoch))
+    confirm_applied();
   if (!known) return true;
   const TxId txid = known->skip.txid;
   next_skip_ = std::min(next_skip_, txid);
   last_skip_ = std::max(last_skip_, known->record);
   if (!known->skip.is_automatic) operator_skip_ = std::max(operator_skip_, known->record);
-  if (!failure_ || failure_->txid != txid) return txid > applied_;
-  if (!failure_->is_undone) return false;
-  failure_.reset();
-  return true;
+  const bool has_failed_there = failure_ && failure_->txid == txid;
+  if (has_failed_there ? failure_->is_undone : txid > applied_) {
+    if (has_failed_there) failure_.reset();
+    return true;
+  }
+  forget();  // at once, because a later frame of the same batch could make the state readable
+  return false;
+}
+
+// Below feature version 6 the log says neither who has led nor what was applied.
+bool LiveState::may_apply(const FrameHeader& frame) const {
+  const Epoch epoch{frame.epoch};
+  return !changes_state(frame.frame_kind()) || later_.was_led_by(epoch, program_.build()) ||
+         later_.was_applied(frame.last(), epoch) || program_.facts().has_old_rules();
+}
+
+void LiveState::apply_unconfirmed(const FrameHeader& frame) {
+  confirmed_ = confirmed();
+  unconfirmed_ = frame.position();
+}
+
+void LiveState::confirm_applied() {
+  unconfirmed_.reset();
+  notes_.note_applied(confirmed());
+  on_change_();
+}
+
+void LiveState::note_failure(ApplyFailure failure, const TransactionCursor& transaction) {
+  failure.epoch = transaction.epoch();
+  failure.is_expiry = transaction.kind() == FrameKind::kExpiry;
+  if (seams_) failure.at = seams_->clock.now();
+  failure.is_repeated = std::exchange(failed_at_, failure.txid) == failure.txid;
+  if (!failure.is_repeated) first_failed_at_ = failure.at;
+  failure.first_at = first_failed_at_;
+  // Two processes have died there, so that failure has repeated too.
+  if (failure.cause == ApplyFailure::Cause::kDied) failure.is_repeated = true;
+  failure.was_applied =
+      later_.was_applied(failure.txid, failure.epoch) || notes_.has_applied(failure.txid);
+  failure_ = std::move(failure);
+  failed_.raise();
 }
 
 const Skip* LiveState::known_skip_of(TxId txid) {
@@ -51,19 +93,42 @@ void LiveState::skip(const TransactionCursor& transaction, const Skip& skip) {
 }
 
 bool LiveState::may_get_past_failure() const {
-  return failure_ && failure_->is_undone && !failure_->was_searched &&
-         !later_.was_applied(failure_->txid, failure_->epoch);
+  if (!failure_ || failure_->was_searched || failure_->was_applied) return false;
+  return failure_->is_undone || failure_->lacks_memory() || may_skip_failure();
 }
 
-// Before feature version 6 a successor may have answered a repeat without leaving a record.
+// A leader of this build has failed there too. A lack of memory proves nothing of that leader.
 bool LiveState::may_skip_failure() const {
-  return may_get_past_failure() && !program_.facts().has_old_rules() &&
-         (notes_.has_not_answered(failure_->txid, failure_->epoch) ||
-          later_.may_have_lost_skip(failure_->txid, program_.build()));
+  if (!failure_ || !failure_->is_in_apply() || failure_->lacks_memory()) return false;
+  if (program_.build() == 0) return false;  // it is unknown, so it proves nothing
+  // The timer would stay, and its next expiry would end all processes again (R157).
+  if (failure_->cause == ApplyFailure::Cause::kDied && failure_->is_expiry) return false;
+  return !failure_->was_applied && later_.was_led_by(failure_->epoch, program_.build());
 }
 
-void LiveState::end_search_for_skip() {
-  if (failure_) failure_->was_searched = true;
+// A replica that lacks memory tries again first, because that is cheaper than a load.
+bool LiveState::needs_image() const {
+  return failure_ && failure_->is_in_apply() && !may_get_past_failure() &&
+         (!failure_->lacks_memory() || failure_->is_repeated);
+}
+
+void LiveState::end_search_for_skip(bool was_applied) {
+  CHECK(failure_.has_value(), applied_.value);
+  failure_->was_searched = true;
+  failure_->was_applied = failure_->was_applied || was_applied;
+}
+
+void LiveState::resume_search_for_skip() {
+  CHECK(failure_ && failure_->lacks_memory(), applied_.value);
+  failure_->was_searched = false;
+  failure_->is_repeated = false;
+}
+
+bool LiveState::try_again() {
+  CHECK(failure_.has_value(), applied_.value);
+  if (!failure_->is_undone) return forget(), false;
+  failure_.reset();
+  return true;
 }
 
 Skip LiveState::skip_of_failure(bool is_automatic) const {
@@ -72,15 +137,12 @@ Skip LiveState::skip_of_failure(bool is_automatic) const {
   return {failure_->txid, failure_->thrown.substr(0, kReasonBytesMax), is_automatic};
 }
 
-std::optional<Skip> LiveState::skip_own_failure(const TransactionCursor& transaction) {
-  CHECK(failure_ && failure_->txid == transaction.txid(), transaction.txid().value);
-  // A replica of 0.8.0 would remove the timer of a skipped expiry.
-  const bool would_lose_timer =
-      transaction.kind() == FrameKind::kExpiry && program_.facts().has_old_rules();
-  if (!failure_->is_undone || would_lose_timer) return std::nullopt;
-  CHECK(notes_.has_not_answered(transaction.txid(), transaction.epoch()), transaction.txid().value);
+Skip LiveState::skip_own_failure(const TransactionCursor& transaction) {
+  CHECK(failure_ && failure_->txid == transaction.txid() && failure_->is_undone,
+        transaction.txid().value);
   Skip record = skip_of_failure(true);
   failure_.reset();
+  confirmed_ = confirmed();
   awaits_own_skips_ = true;
   skip(transaction, record);
   return record;
@@ -90,6 +152,7 @@ void LiveState::confirm_own_skips(TxId last_record) {
   CHECK(awaits_own_skips_ && last_record > last_skip_, last_record.value, last_skip_.value);
   awaits_own_skips_ = false;
   last_skip_ = last_record;
+  notes_.note_applied(confirmed());
   on_change_();
 }
 

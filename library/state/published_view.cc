@@ -20,7 +20,6 @@ void PublishedView::publish(View view) {
 }
 
 void PublishedView::withdraw() {
-  CHECK(!is_followed_);
   View old;  // is dropped without the lock
   const std::lock_guard lock(mutex_);
   if (view_.state() == nullptr) return;

@@ -23,7 +23,7 @@ class PublishedView {
   explicit PublishedView(bool is_followed = true) : is_followed_(is_followed) {}
 
   void publish(View view);
-  // Frees the view of a state that is being replaced. Precondition: it is not followed.
+  // Frees the view of a state that is being replaced.
   void withdraw();
   // From now on the newest view is recent.
   void follow();

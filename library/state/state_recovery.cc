@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -30,6 +31,10 @@ Result<void> check_belongs(const ImagePoint& point, const Journal& journal) {
     return fail(ErrorCode::kForeign, fmt::format("it is of lineage {}, the journal of {}",
                                                  point.lineage, journal.lineage()));
   return ok();
+}
+
+Error while_recording(const Skip& skip, const Error& error) {
+  return error.within(fmt::format("recording that transaction {} is skipped", skip.txid.value));
 }
 
 // An image from between a skipped transaction and the record that skips it holds what no state may
@@ -115,14 +120,16 @@ Task<Result<RecoveredState>> load_from(Seams seams, HostImages& images, Journal&
                              start.txid.value, why));
 }
 
-// Fetches the newest image from which the log goes on, up to `newest`. False: no good one is held
-// elsewhere. An error: there may be one, out of reach now.
-Task<Result<bool>> fetch_image(Seams seams, HostImages& images, Journal& journal, TxId newest) {
+// Fetches the newest image from which the log goes on, from `oldest` up to `newest`. False: no good
+// one is held elsewhere. An error: there may be one, out of reach now.
+Task<Result<bool>> fetch_image(Seams seams, HostImages& images, Journal& journal, TxId newest,
+                               TxId oldest = {}) {
+  const auto least = [&] { return std::max(oldest, journal.start().txid); };
   const auto most = [&] { return std::min(newest, journal.status().last); };
-  Result<bool> fetched = co_await images.fetch(journal.start().txid, most());
+  Result<bool> fetched = co_await images.fetch(least(), most());
   // Checkpoints may have replaced all images up to the end of the log that this process knows. So
   // it learns the new end and searches again, until no newer image has come since the last search.
-  for (std::optional<TxId> offered; journal.start().txid.value > 0 && most() < newest;) {
+  for (std::optional<TxId> offered; least().value > 0 && most() < newest;) {
     if (fetched ? *fetched : fetched.error().code() != ErrorCode::kNotFound) break;
     const Result<std::vector<ImageInfo>> held = co_await images.held_elsewhere();
     if (!held) co_return fail(held.error().within("fetching an image"));
@@ -131,7 +138,7 @@ Task<Result<bool>> fetch_image(Seams seams, HostImages& images, Journal& journal
     offered = newest_held;
     const Result<void> refreshed = co_await journal.refresh();
     if (refreshed)
-      fetched = co_await images.fetch(journal.start().txid, most());
+      fetched = co_await images.fetch(least(), most());
     else
       fetched = fail(refreshed.error());
   }
@@ -186,10 +193,22 @@ Task<Result<RecoveredState>> load_newest_image(Seams seams, HostImages& images, 
   co_return co_await load_from(seams, images, journal, live, newest);
 }
 
+// A fetch verifies what it brings.
+Task<Result<bool>> bring_image(Seams seams, HostImages& images, Journal& journal, TxId least) {
+  CO_TRY(co_await journal.refresh());
+  CO_TRY(co_await images.refresh());
+  for (const ImageInfo& image : images.images()) {
+    if (image.is_bad() || image.txid < std::max(least, journal.start().txid)) continue;
+    const Result<void> verified = co_await images.verify(image.txid);
+    if (verified) co_return true;
+  }
+  co_return co_await fetch_image(seams, images, journal, TxId{UINT64_MAX}, least);
+}
+
 Task<Result<void>> StateRecovery::begin() {
   // Protocol R46. The record that raised the level may lie below the image.
   CO_TRY(check_level(journal_.configuration()));
-  if (!live_.is_readable()) CO_TRY(co_await load());
+  if (!live_.is_whole()) CO_TRY(co_await load());
   Result<void> advanced = co_await advance();
   // The writer may purge the log during the replay. It has a newer image then.
   while (!advanced) {
@@ -208,27 +227,25 @@ Task<Result<void>> StateRecovery::begin() {
   co_return ok();
 }
 
-Task<Result<void>> StateRecovery::finish(JournalWriter& writer) {
+Task<Result<void>> StateRecovery::finish(JournalWriter& writer, Poll has_another_applied) {
   // The writer's end is the end of the log, and a reader would find nothing to compare behind it.
   const LogPosition end = writer.committed();
   if (live_.position().txid >= end.txid && live_.position() != end) {
     mark_unlogged(journal_, live_);
     co_return fail(live_.unlogged()->why);
   }
+  applies_unconfirmed_ = true;  // only this writer can still skip a transaction
   CO_TRY(take_remembered(writer));
   // A hot standby mostly has all of it now, and no member is asked.
-  if (live_.is_good() && !must_load_ && live_.position() == writer.committed())
-    co_return check_asked();
-  CO_TRY(co_await advance());
-  while (live_.failure()) {
-    const bool is_owed = live_.may_skip_failure();
-    if (!is_owed && !live_.failure()->may_be_skipped_as(asked_)) {
-      live_.end_search_for_skip();
-      co_return fail(refusal());
-    }
-    CO_TRY(co_await record_skip(writer, is_owed));
+  if (!live_.is_good() || must_load_ || live_.position() != writer.committed())
+    CO_TRY(co_await advance());
+  while (live_.failure() || !owed_.empty()) {
+    Task<Result<void>> step =
+        owed_.empty() ? get_past_failure(writer, has_another_applied) : record_owed_skips(writer);
+    CO_TRY(co_await kj::mv(step));
     CO_TRY(co_await advance());
   }
+  if (live_.has_unconfirmed()) CO_TRY(co_await confirm(writer));
   co_return check_asked();
 }
 
@@ -241,6 +258,7 @@ Task<Result<void>> StateRecovery::load() {
     loaded = co_await load_newest_image(seams_, images_, journal_, live_, kAnyImage);
   CO_ASSIGN_OR_RETURN(state_, std::move(loaded));
   must_load_ = false;
+  owed_.clear();
   co_return ok();
 }
 
@@ -284,6 +302,7 @@ Result<void> StateRecovery::take_remembered(const JournalWriter& writer) {
 // False: apply() threw or is in doubt, or the state must be loaded anew.
 Task<Result<bool>> StateRecovery::replay() {
   CO_ASSIGN_OR_RETURN(kj::Own<FrameReader> reader, co_await journal_.read_after(live_.position()));
+  std::deque<FrameView> unapplied;
   while (true) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await reader->next());
     if (frames.empty()) co_return true;
@@ -291,7 +310,10 @@ Task<Result<bool>> StateRecovery::replay() {
     for (const FrameView& frame : frames) must_load_ = !live_.foresee(frame) || must_load_;
     if (must_load_) co_return false;
     auto began = seams_.clock.now();
-    for (const FrameView& frame : frames) {
+    unapplied.insert(unapplied.end(), frames.begin(), frames.end());
+    for (; !unapplied.empty(); unapplied.pop_front()) {
+      const FrameView& frame = unapplied.front();
+      if (!applies_unconfirmed_ && !live_.may_apply(*frame.header)) break;
       // A candidate must send its heartbeats meanwhile (R119).
       if (seams_.clock.now() - began >= 25 * ApplyCost::kSlice) {
         co_await seams_.clock.after(std::chrono::milliseconds(1));
@@ -320,6 +342,7 @@ void StateRecovery::count(const FrameView& frame) {
 Result<bool> StateRecovery::take(const FrameView& frame) {
   TRY(check_level(*frame.header, frame.body));
   const FrameKind kind = frame.header->frame_kind();
+  if (!live_.may_apply(*frame.header)) live_.apply_unconfirmed(*frame.header);
   for (TransactionCursor one = frame.transactions(); one.next();) {
     if (one.txid() <= live_.applied()) continue;  // the state had stopped within this frame
     if (const auto known = live_.skips().find(one.txid());
@@ -331,7 +354,23 @@ Result<bool> StateRecovery::take(const FrameView& frame) {
                                "replica skips it",
                                one.txid().value, known->second.record.value));
     }
-    if (kind == FrameKind::kData ? !live_.apply(one) : !live_.apply_record(kind, one)) return false;
+    if (!apply(kind, one)) return false;
+  }
+  return true;
+}
+
+// A failed leader may have left thousands of failures. Their records share the syncs, as those of a
+// leader do (R152).
+bool StateRecovery::apply(FrameKind kind, const TransactionCursor& transaction) {
+  while (kind == FrameKind::kData ? !live_.apply(transaction)
+                                  : !live_.apply_record(kind, transaction)) {
+    if (!succeeds_failed_leader_ || !live_.may_skip_failure() || !live_.failure()->is_undone)
+      return false;
+    if (live_.failure()->is_repeated) {
+      owed_.push_back(live_.skip_own_failure(transaction));
+      break;
+    }
+    live_.try_again();
   }
   return true;
 }
@@ -346,12 +385,68 @@ Task<Result<void>> StateRecovery::look_ahead() {
   }
 }
 
+// Protocol R154. After a success advance() continues, or meets the transaction again.
+Task<Result<void>> StateRecovery::get_past_failure(JournalWriter& writer,
+                                                   const Poll& has_another_applied) {
+  const ApplyFailure failure = *live_.failure();
+  if (failure.may_be_skipped_as(asked_)) co_return co_await record_skip(writer, false);
+  const bool may_skip = live_.may_skip_failure();
+  if (!failure.is_repeated && (may_skip || failure.is_undone || failure.lacks_memory())) {
+    must_load_ = !live_.try_again();
+    co_return ok();
+  }
+  bool was_applied = false;
+  if (may_skip && !succeeds_failed_leader_)
+    was_applied = co_await has_another_applied(failure.txid);
+  if (!may_skip || was_applied) {
+    live_.end_search_for_skip(was_applied);
+    co_return fail(refusal());
+  }
+  // That leader has answered nothing after its first failure, so one poll covers all failures.
+  succeeds_failed_leader_ = true;
+  if (!failure.is_undone) co_return co_await record_skip(writer, true);
+  live_.try_again();  // apply() skips the transaction now
+  co_return ok();
+}
+
+Task<Result<void>> StateRecovery::record_owed_skips(JournalWriter& writer) {
+  std::vector<kj::Promise<Result<FramePtr>>> appends;
+  for (const Skip& skip : owed_)
+    appends.push_back(writer.append_control(FrameKind::kSkip, encode(skip)));
+  TxId last;
+  for (std::size_t i = 0; i < owed_.size(); ++i) {
+    const Result<FramePtr> record = co_await kj::mv(appends[i]);
+    if (!record) co_return fail(while_recording(owed_[i], record.error()));
+    live_.note_own_skip({&(*record)->header(), (*record)->body(), *record});
+    live_.count_own_skip(owed_[i]);
+    last = (*record)->header().last();
+  }
+  owed_.clear();
+  live_.confirm_own_skips(last);
+  co_return ok();
+}
+
+// The state has transactions that a successor of their leader's build could still skip. This record
+// forbids that, so it comes before any reader and any answer (R170).
+Task<Result<void>> StateRecovery::confirm(JournalWriter& writer) {
+  const Result<FramePtr> record = co_await writer.append_control(
+      FrameKind::kChecksums, encode(live_.checksums().next_record(true)));
+  // Only a leader frees a full journal. The report and the page of this replica protect them then.
+  if (!record && record.error().code() == ErrorCode::kNoSpace) {
+    live_.confirm_applied();
+    co_return ok();
+  }
+  if (!record) co_return fail(record.error().within("recording that the log is applied"));
+  CO_TRY(take_remembered(writer));
+  if (live_.position().txid < (*record)->header().last()) CO_TRY(co_await advance());
+  if (live_.failure()) co_return fail(refusal());
+  co_return ok();
+}
+
 Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer, bool is_automatic) {
   const Skip skip = live_.skip_of_failure(is_automatic);
   auto appended = co_await writer.append_control(FrameKind::kSkip, encode(skip));
-  if (!appended)
-    co_return fail(appended.error().within(
-        fmt::format("recording that transaction {} is skipped", skip.txid.value)));
+  if (!appended) co_return fail(while_recording(skip, appended.error()));
   const FramePtr& record = *appended;
   must_load_ = !live_.foresee({&record->header(), record->body(), record});
   if (is_automatic) {

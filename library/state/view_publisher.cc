@@ -23,7 +23,8 @@ constexpr std::uint64_t kAppliedBytesMax = 16U << 20;
 }  // namespace
 
 void ViewPublisher::on_change() {
-  if (state_.is_forgotten() && !is_followed_) published_.withdraw();
+  // A program that takes views keeps the last view for as long as the machine has that state.
+  if (is_followed_ ? state_.is_being_replaced() : state_.is_forgotten()) published_.withdraw();
   if (!has_news()) return;
   const bool is_stale = state_.generation() != last_generation_ ||
                         state_.applied().value - last_txid_.value >= kSpareTransactionsMax;

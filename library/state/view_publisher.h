@@ -4,8 +4,8 @@
 // A query gets a view when it asks. The program gets a steady stream of views, because view() does
 // not wait. With ReplicaOptions::views_on_demand that stream begins with the first call. Until then
 // the published view is only a spare, in case the loop cannot answer that call. It is renewed
-// seldom, and freed before another state is loaded. Each view is renewed when it keeps many old
-// records.
+// seldom. Each view is renewed when it keeps many old records, and is freed before another state is
+// loaded.
 //
 // Threads: the event loop's.
 #pragma once

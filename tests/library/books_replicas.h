@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "base/signal.h"
 #include "base/tasks.h"
 #include "journal/kinds/journal_kind.h"
 #include "library/replica/options.h"
@@ -49,6 +50,7 @@ class BooksReplica {
     books_->on_poison = [this] {
       has_died_ = dies_of_poison;
       if (has_died_) disk_.end_process();
+      if (has_died_) died_.raise();
     };
     LeaderConfig config = leader_config(options, url_);
     config.notes.build = build_id;
@@ -96,7 +98,11 @@ class BooksReplica {
     return submit_all({{bytes, id}}).front();
   }
 
-  Result<Epoch> lead() { return world_.wait(core().lead()); }
+  Result<Epoch> lead() {
+    kj::Promise<Result<Epoch>> death =
+        died_.wait().then([] { return Result<Epoch>(fail(ErrorCode::kClosed, "it has died")); });
+    return world_.wait(death.exclusiveJoin(kj::Promise<Result<Epoch>>(core().lead())));
+  }
   Result<TxId> checkpoint() { return world_.wait(core().checkpoint()); }
   Result<std::string> finalize(bool force = false) {
     return world_.wait(core().finalize_upgrade(force));
@@ -121,6 +127,7 @@ class BooksReplica {
   const std::string name_;
   DiskWithPages disk_;
   bool has_died_ = false;
+  Signal died_;
   std::unique_ptr<Books> books_;
   std::optional<PublishedView> published_;
   std::optional<SubmitQueue> queue_;

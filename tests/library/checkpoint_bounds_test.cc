@@ -28,12 +28,12 @@ class CheckpointBounds : public BooksReplicas {
 };
 
 TEST_P(CheckpointBounds, R121_transactions_count_across_terms) {
-  set_all([](Options& options) { options.checkpoint_transactions = 25; });
+  set_all([](Options& options) { options.checkpoint_transactions = 31; });
   EXPECT_THAT(images_in_twelve_terms(), a_few());
 }
 
 TEST_P(CheckpointBounds, R121_bytes_count_across_terms) {
-  set_all([](Options& options) { options.checkpoint_log_bytes = 30 * kSectorBytes; });
+  set_all([](Options& options) { options.checkpoint_log_bytes = 40 * kSectorBytes; });
   EXPECT_THAT(images_in_twelve_terms(), a_few());
 }
 

@@ -62,6 +62,7 @@ class Crew : public RecordState<Request, Request> {
     std::atomic<int> nameless_queries = 0;
     std::function<std::uint64_t(const StateView&)> on_read;  // answers a query or a call "hook"
     std::function<void()> on_apply = [] {};
+    bool is_mended = false;  // "bug" is a "put"
   };
   Probes& probes() const { return **probes_; }
 
@@ -74,6 +75,8 @@ class Crew : public RecordState<Request, Request> {
     const std::chrono::milliseconds time(item.getRank());
     Result<void> done;
     probes().on_apply();
+    if (order.getVerb() == "bug" && probes().is_mended) return items.put(item), Reply();
+    if (order.getVerb() == "poison") poison.strike("no undo helps");
     if (order.getVerb() == "put") items.put(item);
     if (order.getVerb() == "erase") items.erase(item.getKey());
     if (order.getVerb() == "lease") timers.set_lease(item.getKey(), time);

@@ -48,6 +48,8 @@ class CrewHosts {
     SimServer& server =
         *(servers.at(host) = std::make_unique<SimServer>(machine(host), cluster.url()));
     server.program = states.at(host).get();
+    states.at(host)->probes().is_mended = is_mended.at(host);
+    server.options.build = is_mended.at(host) ? "mended" : "first";
     world().network().show_names_to(server.roles.listen);
     server.options.tls = {"node.pem", "node.key", "authorities.pem"};
     server.roles.writers = server.roles.readers = {"rm1", "rm2", "rm3", "rm4"};
@@ -83,6 +85,7 @@ class CrewHosts {
   }
 
   SimCluster cluster;
+  std::array<bool, 3> is_mended{};  // the build of each host's next start
   std::array<SharedWithHttp, 3> http;
   std::array<std::unique_ptr<crew::Crew>, 3> states;
   std::array<std::unique_ptr<SimServer>, 3> servers;

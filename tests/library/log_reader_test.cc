@@ -166,7 +166,7 @@ TEST_P(LogReaderTest, fails_when_its_first_txid_is_purged) {
   EXPECT_TRUE(open()->next(seconds(10))) << "without `from`, any start will do";
 }
 
-TEST_P(LogReaderTest, R89_gives_a_repeat_once_and_tells_of_a_skip) {
+TEST_P(LogReaderTest, R170_gives_a_repeat_once_and_no_transaction_that_is_skipped_later) {
   LedgerMachine state;
   state.poison = "poison";
   Options options;
@@ -176,27 +176,40 @@ TEST_P(LogReaderTest, R89_gives_a_repeat_once_and_tells_of_a_skip) {
   auto engine = Engine::open(options, state).value();
   const SubmissionId id{{Uuid{1, 2}, TxId{}}, 1};
   for (int copy = 0; copy < 2; ++copy) ASSERT_TRUE(engine->submit(id, as_bytes("once")).get());
-  options.skip_transaction = engine->submit(as_bytes("poison")).get().error().ticket()->txid;
+  ASSERT_FALSE(engine->submit(as_bytes("poison")).get());
   engine.reset();
   const auto early = open();
   ASSERT_NE(early, nullptr);
+  for (const LogEntry& entry : early->next(milliseconds(300)).value())
+    read_.emplace_back(as_text(entry.transaction));
 
-  if (GetParam() != "file") read(*early, 2);  // in file:// it is not known to be committed yet
   engine = Engine::open(options, state).value();
   ASSERT_TRUE(engine->submit(as_bytes("after")).get());
   ASSERT_TRUE(engine->close());
-  if (GetParam() != "file") {
-    EXPECT_THAT(read_, ::testing::ElementsAre("once", "poison"));
-    ASSERT_TRUE(early->next(seconds(10)));
-    EXPECT_EQ(early->skipped(), std::vector{options.skip_transaction});
-  }
+  read(*early, 2 - read_.size());
+  EXPECT_THAT(read_, ::testing::ElementsAre("once", "after"));
+  EXPECT_THAT(early->skipped(), ::testing::IsEmpty());
+}
 
-  read_.clear();
-  last_ = TxId{};
+TEST_P(LogReaderTest, R89_tells_of_the_skip_of_an_operator) {
+  write(2);
+  const auto early = open();
+  ASSERT_NE(early, nullptr);
+  read(*early, 2);
+  LedgerMachine state;
+  state.poison = written_.back();
+  Options options;
+  options.journal = journal_;
+  options.image_directory = directory_.path("other images");
+  options.skip_transaction = last_;
+  ASSERT_TRUE(Engine::open(options, state).value()->close());
+  ASSERT_TRUE(early->next(seconds(10)));
+  EXPECT_EQ(early->skipped(), std::vector{options.skip_transaction});
+
   const auto late = open();
   ASSERT_NE(late, nullptr);
-  read(*late, 2);
-  EXPECT_THAT(read_, ::testing::ElementsAre("once", "after"));
+  EXPECT_EQ(late->next(seconds(10)).value().size(), 1U);
+  EXPECT_TRUE(late->next(milliseconds(300)).value().empty());
   EXPECT_THAT(late->skipped(), ::testing::IsEmpty());
 }
 

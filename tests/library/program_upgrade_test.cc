@@ -145,7 +145,9 @@ TEST_P(RollingUpgrade, R42_the_order_of_the_maps_means_nothing) {
 
 TEST_P(RollingUpgrade, R42_a_difference_names_its_map) {
   start_all(kFirstBuild);
-  start(b(), {.refuses_in_any_version = true});
+  // It claims the build of `a`. A replica of another build stops before any vote (R156).
+  ASSERT_TRUE(b().start({.refuses_in_any_version = true}, builds_ - 2));
+  rest();
   commit(a(), books::deposit(100));
   commit(a(), books::deposit(900));
   ASSERT_TRUE(a().checkpoint());
@@ -299,7 +301,7 @@ TEST_P(NextBuild, R86_the_same_build_goes_on_and_says_that_it_differs) {
   EXPECT_TRUE(world().log_contains("apply() depends on more than the transactions"));
 }
 
-TEST_P(NextBuild, R87_a_transaction_that_kills_twice_is_named_and_can_be_skipped) {
+TEST_P(NextBuild, R87_a_transaction_that_kills_twice_is_skipped) {
   a().dies_of_poison = true;
   restart(kFirstBuild);
   commit(a(), books::deposit(100));
@@ -313,13 +315,24 @@ TEST_P(NextBuild, R87_a_transaction_that_kills_twice_is_named_and_can_be_skipped
   ASSERT_TRUE(a().has_died()) << "a kill -9 may have hit it there by chance, so it tries again";
 
   ASSERT_TRUE(a().start(kFirstBuild, builds_));
-  EXPECT_THAT(text_of_error(a().lead()), HasSubstr(fmt::format("varve ha skip {}", poison.value)));
-  EXPECT_FALSE(a().has_died());
-  a().options.skip_transaction = poison;
+  lead(a());
+  ASSERT_TRUE(a().is_running());
+  EXPECT_EQ(a().core().status().skips.last_txid, poison);
+  expect_balances(100);
   ASSERT_TRUE(a().start(kFirstBuild, builds_));
   lead(a());
   expect_balances(100);
-  EXPECT_GT(a().core().status().checkpoint.last_txid, poison) << "no later start meets it";
+}
+
+// The build is the same, so something else has changed between the two processes.
+TEST_P(NextBuild, R154_a_start_skips_nothing_that_its_host_has_acknowledged) {
+  restart({.is_mended = true});
+  ASSERT_TRUE(a().submit(books::poison()));
+  const Result<void> started = a().start(kFirstBuild, builds_);
+  EXPECT_THAT(started ? text_of_error(a().lead()) : text_of_error(started),
+              HasSubstr("another process has applied it"));
+  restart({.is_mended = true});
+  expect_balances(1000);
 }
 
 TEST_P(NextBuild, R87_a_mended_build_tries_again) {

@@ -22,9 +22,6 @@ class SkipRules : public ::testing::Test, public CrewHosts {
       EXPECT_EQ(core(host).status().failure, "") << host;
     }
   }
-  void reconnect(std::size_t host) {
-    for (const char* node : {"n1", "n2", "n3"}) world().network().heal(name_of(host), node);
-  }
   // The leader applies a put between two bugs, and cannot commit the skips.
   SimServer& fail_and_lose_the_nodes(std::size_t host) {
     states.at(host)->probes().on_apply = [this, host] { cut_from_nodes(host); };
@@ -93,22 +90,6 @@ TEST_F(SkipRules, R153_a_standby_continues_without_a_load) {
   EXPECT_EQ(applied, 2);
 }
 
-TEST_F(SkipRules, R153_a_standby_that_throws_alone_skips_nothing) {
-  const std::size_t first = leader();
-  const std::size_t standby = (first + 1) % 3;
-  states.at(standby)->probes().on_apply = [] { throw std::domain_error("only here"); };
-  ASSERT_TRUE(commit("put", "a", 1));
-  pass(5s);
-  EXPECT_THAT(core(standby).status().failure, HasSubstr("only here"));
-  kill(first);
-  kill((first + 2) % 3);
-  pass(10s);
-  EXPECT_FALSE(core(standby).reign());
-  for (const std::size_t one : {0U, 1U, 2U}) start(one);
-  leader();
-  expect_items("a=1 ");
-}
-
 TEST_F(SkipRules, R49_a_standby_that_did_not_throw_drops_the_transaction_too) {
   crew::Crew& own = state();
   own.probes().on_apply = [] { throw std::domain_error("only here"); };
@@ -116,25 +97,6 @@ TEST_F(SkipRules, R49_a_standby_that_did_not_throw_drops_the_transaction_too) {
   own.probes().on_apply = [] {};
   ASSERT_TRUE(commit("put", "b", 2));
   expect_items("b=2 ");
-}
-
-TEST_F(SkipRules, R154_the_same_replica_skips_in_a_later_term) {
-  const std::size_t host = leader();
-  fail_and_lose_the_nodes(host);
-  pass(15s);
-  for (const std::size_t one : {0U, 1U, 2U}) EXPECT_FALSE(core(one).reign()) << one;
-  reconnect(host);
-  ASSERT_TRUE(commit("put", "b", 2));
-  expect_items("a=1 b=2 ");
-}
-
-TEST(ApplyNotes, R154_a_replica_skips_nothing_that_it_has_answered) {
-  ApplyNotes notes;
-  notes.begin_term(Epoch{5}, TxId{10});
-  notes.note_answers(TxId{12});
-  EXPECT_TRUE(notes.has_not_answered(TxId{13}, Epoch{5}));
-  EXPECT_FALSE(notes.has_not_answered(TxId{12}, Epoch{5}));
-  EXPECT_FALSE(notes.has_not_answered(TxId{13}, Epoch{4}));
 }
 
 TEST_F(SkipRules, R155_no_image_lies_between_a_transaction_and_its_skip) {

@@ -74,5 +74,18 @@ TEST_F(UnreadState, is_not_kept_beside_the_state_that_replaces_it) {
   EXPECT_EQ(published_.newest_if_right().value().txid(), TxId{9});
 }
 
+TEST_F(UnreadState, R171_a_view_for_the_program_goes_when_the_next_state_is_loaded) {
+  apply(5);
+  views_.follow();
+  const std::weak_ptr<const StateView> old = published_.newest().state();
+  state_.forget();
+  EXPECT_FALSE(old.expired()) << "the load may have to wait for the journal";
+  ASSERT_TRUE(state_.reset());
+  EXPECT_TRUE(old.expired());
+  state_.begin_at({.txid = TxId{9}});
+  world_.run_for(seconds(1));
+  EXPECT_EQ(published_.newest_if_right().value().txid(), TxId{9});
+}
+
 }  // namespace
 }  // namespace varve
