@@ -246,7 +246,7 @@ void add_ha_skip(CLI::App& group, Command& chosen) {
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{INT64_MAX}).description(""));
   command->add_flag("--yes", options->yes, "skip them without a question");
   command->add_flag("--force", options->force,
-                    "also when a replica that is unreachable has applied one");
+                    "also when the log or an unreachable replica shows that one was applied");
   command
       ->add_option("--images", options->images,
                    "the images of a file:// journal, if they are not in \"images\" beside it")

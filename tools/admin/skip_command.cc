@@ -16,6 +16,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_times.h"
 #include "journal/member_addresses.h"
+#include "library/state/later_records.h"
 #include "tools/view/frame_printer.h"
 
 namespace varve {
@@ -71,6 +72,7 @@ class SkipRun {
     }
     for (const TxId txid : options_.txids) CO_TRY(check_found(txid));
     CO_TRY(co_await check_images());
+    CO_TRY(check_log());
     print_transactions();
     if (options_.typed) {
       console_.step("Their effects are lost, also if a client was told that they are durable.");
@@ -80,6 +82,9 @@ class SkipRun {
       if (writer_.get() == nullptr) CO_TRY(co_await check_replicas());
     }
     CO_TRY(co_await become_writer());
+    // The proof may be in the last frames, whose commit only a new writer shows.
+    CO_TRY(co_await read_log());
+    CO_TRY(check_log());
     for (const TxId txid : options_.txids) CO_TRY(co_await record(txid));
     if (kind_of(url_).traits().has_nodes) co_await make_commit_durable();
     co_return ok();
@@ -125,6 +130,7 @@ class SkipRun {
   void take(const FrameView& frame) {
     const FrameHeader& header = *frame.header;
     read_ = header.position();
+    later_.note(frame);
     if (header.frame_kind() == FrameKind::kSegmentStart) segment_start_ = frame;
     for (auto txid = options_.txids.lower_bound(header.first());
          txid != options_.txids.end() && *txid <= header.last(); ++txid)
@@ -149,6 +155,18 @@ class SkipRun {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("transaction {} is a record of Varve's own, which no program applies",
                             txid.value));
+  }
+
+  Result<void> check_log() const {
+    for (const TxId txid : options_.txids)
+      if (!options_.force && later_.was_applied(txid, Epoch{found_.at(txid).frame.header->epoch}))
+        return fail(ErrorCode::kRefused,
+                    fmt::format("nothing was skipped: the log shows that a leader has applied "
+                                "transaction {}, so its submitter may have heard of a success; "
+                                "start the build that has applied it, which loses nothing, or add "
+                                "--force to lose its effect",
+                                txid.value));
+    return ok();
   }
 
   Task<Result<void>> check_replicas() {
@@ -255,6 +273,7 @@ class SkipRun {
   OpenedJournal opened_;
   kj::Own<JournalWriter> writer_;  // destroyed before the journal
   LogPosition read_;
+  LaterRecords later_;
   FrameView segment_start_;
   std::map<TxId, Found> found_;
 };

@@ -18,7 +18,7 @@ struct SkipOptions {
   std::set<TxId> txids;
   // The images of a file:// journal. For the other kinds an empty directory will do.
   std::string images;
-  bool force = false;                  // also when a replica that is away has applied one
+  bool force = false;                  // also when the log or an absent replica shows an apply()
   std::function<std::string()> typed;  // the answer to the question; empty: none is asked
 };
 

@@ -236,6 +236,19 @@ TEST_P(ProgramCommands, R87_skip_refuses_what_a_replica_has_applied) {
   expect_balances(100);
 }
 
+TEST_P(ProgramCommands, R87_skip_refuses_what_the_log_shows_as_applied) {
+  start_all({.is_mended = true});
+  commit(a(), books::deposit(100));
+  const TxId poison = a().submit(books::poison())->txid;
+  rest();
+  for (BooksReplica* one : {&a(), &b(), &c()}) one->kill();
+  for (BooksReplica* one : {&a(), &b(), &c()}) start(*one, {});
+  EXPECT_THAT(status().out, HasSubstr("start the build that has applied it"));
+  EXPECT_THAT(skip(poison).problems, HasSubstr("the log shows that a leader has applied"));
+  EXPECT_EQ(skip(poison, "skip", true).problems, "");
+  expect_balances(100);
+}
+
 class SkipCommand : public ProgramCommands {
  protected:
   ~SkipCommand() noexcept override {}
