@@ -40,7 +40,7 @@ std::size_t next_variable(std::string_view text, std::size_t from) {
 }  // namespace
 
 std::string cause_of(const kj::Exception& error) {
-  if (reports_lack_of_memory(error.getDescription().cStr())) return kOutOfMemory;
+  if (is_lack_of_memory(error)) return kOutOfMemory;
   std::string text = error.getDescription().cStr();
   std::ranges::replace(text, '\n', ' ');
   std::size_t end = next_variable(text, 0);

@@ -26,8 +26,25 @@ bool is_lack_of_memory(const std::exception& thrown) {
   return dynamic_cast<const std::bad_alloc*>(&thrown) != nullptr;
 }
 
+kj::Exception lack_of_memory_for_kj() {
+  return {kj::Exception::Type::OVERLOADED, "(unknown)", -1, kj::str("std::bad_alloc")};
+}
+
 const char* text_of_exception(const std::exception& thrown) {
   return is_lack_of_memory(thrown) ? kOutOfMemory : thrown.what();
+}
+
+Error load_lacks_memory() {
+  return {ErrorCode::kRefused, kOutOfMemory};
+}
+
+Result<void> step_of_load(const std::function<Result<void>()>& step) {
+  try {
+    return step();
+  } catch (const std::exception& thrown) {
+    if (!is_lack_of_memory(thrown)) throw;
+    return fail(load_lacks_memory());
+  }
 }
 
 void say_out_of_memory() {

@@ -2,10 +2,13 @@
 #pragma once
 
 #include <exception>
+#include <functional>
 #include <new>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "varve/error.h"
 
 namespace kj {
 class Exception;
@@ -32,8 +35,16 @@ bool reports_lack_of_memory(std::string_view text_of_exception);
 bool is_lack_of_memory(const std::exception& thrown);
 bool is_lack_of_memory(const kj::Exception& thrown);
 
+// What KJ makes of a std::bad_alloc, because a promise can carry no other type.
+kj::Exception lack_of_memory_for_kj();
+
 // As what(). It allocates nothing.
 const char* text_of_exception(const std::exception& thrown);
+
+// The code is kRefused, because the image is sound, and the load may be tried again.
+Error load_lacks_memory();
+// Runs a step of the load of an image. A lack of memory gives load_lacks_memory().
+Result<void> step_of_load(const std::function<Result<void>()>& step);
 
 // Writes one line to standard error, before the process ends. It allocates nothing.
 void say_out_of_memory();

@@ -3,6 +3,9 @@
 #include <kj/debug.h>
 
 #include <exception>
+#include <new>
+
+#include "base/out_of_memory.h"
 
 namespace varve::task_detail {
 
@@ -26,6 +29,8 @@ void Coroutine::unhandled_exception() noexcept {
     throw;
   } catch (kj::Exception& error) {
     result_.addException(kj::mv(error));
+  } catch (const std::bad_alloc&) {
+    result_.addException(lack_of_memory_for_kj());
   } catch (const std::exception& error) {
     result_.addException(KJ_EXCEPTION(FAILED, error.what()));
   } catch (...) {

@@ -1,6 +1,7 @@
 #include "fsimage/image_scan.h"
 
 #include <fmt/format.h>
+#include <kj/exception.h>
 
 #include <algorithm>
 #include <exception>
@@ -58,7 +59,13 @@ Task<void> ImageScan::run_lane(Lane& lane) {
 Task<void> ImageScan::pass(Lane& lane) {
   Turns::Turn turn = co_await reading_.take();
   if (!give_way_) turn.end();
-  Result<std::size_t> read = co_await image_.read_chunk(lane.item.chunk, lane.stored, give_way_);
+  Result<std::size_t> read = 0;
+  try {
+    read = co_await image_.read_chunk(lane.item.chunk, lane.stored, give_way_);
+  } catch (const kj::Exception& error) {
+    if (!is_lack_of_memory(error)) throw;
+    read = fail(image_.named(load_lacks_memory()));
+  }
   turn.end();
   if (!read) {
     lane.outcome = fail(read.error());

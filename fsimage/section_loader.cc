@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "fsimage/image_scan.h"
 
@@ -47,7 +48,7 @@ Result<void> SectionLoader::check_required() const {
 Task<Result<LoadedImage>> load_sections(ImageReader& image, Workers& workers,
                                         std::function<Result<void>(ImageSource&)> declare) {
   SectionLoader loader(image);
-  if (const Result<void> declared = declare(loader); !declared)
+  if (const Result<void> declared = step_of_load([&] { return declare(loader); }); !declared)
     co_return fail(image.named(declared.error()));
   co_return co_await loader.run(workers);
 }

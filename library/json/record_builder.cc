@@ -319,8 +319,7 @@ Result<std::string> build_message(const RecordPrinter& schema, const Element& fi
     words = message.sizeInWords();
   }
 } catch (const kj::Exception& error) {
-  return fail(reports_lack_of_memory(view(error.getDescription())) ? ErrorCode::kTooLarge
-                                                                   : ErrorCode::kInvalidArgument,
+  return fail(is_lack_of_memory(error) ? ErrorCode::kTooLarge : ErrorCode::kInvalidArgument,
               cause_of(error));
 } catch (const std::bad_alloc&) {
   return fail(ErrorCode::kTooLarge, "the record does not fit into the memory");

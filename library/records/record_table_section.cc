@@ -2,9 +2,10 @@
 #include <kj/exception.h>
 
 #include <algorithm>
-#include <new>
+#include <exception>
 #include <span>
 
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "library/records/check_record.h"
 #include "library/records/frozen_table.h"
@@ -31,6 +32,7 @@ Result<void> RecordTable::key_of_stored(KeyOfRecord key_of, Bytes record, KeySin
     key_of(ReadRecord(record).root, sink);
     return ok();
   } catch (const kj::Exception& error) {
+    if (is_lack_of_memory(error)) throw;  // the record may be sound
     return fail(ErrorCode::kDamaged, std::string("has no key: ") + error.getDescription().cStr());
   }
 }
@@ -75,9 +77,8 @@ Result<void> RecordTable::finish_load() {
   if (follower_ != nullptr) follower_->on_new_content();
   try {
     for (const auto& index : indexes_) index->rebuild();
-  } catch (const std::bad_alloc&) {
-    throw;
   } catch (const std::exception& error) {
+    if (is_lack_of_memory(error)) throw;
     return fail(ErrorCode::kRefused, "an index of " + name() + " throws: " + error.what());
   }
   return loaded;

@@ -157,7 +157,11 @@ std::uint64_t checksums_in(const ImageSource& image, std::uint64_t build) {
 }
 
 Result<void> check_loaded(const StateMachine& machine, std::uint64_t noted) {
-  if (noted == 0 || sum_of_checksums(machine) == noted) return ok();
+  const std::uint64_t sum = noted == 0 ? 0 : sum_of_checksums(machine);
+  if (sum == noted) return ok();
+  // A program in Java gives no checksums while its heap is full. That says nothing of the image.
+  if (sum == 0)
+    return fail(ErrorCode::kRefused, "the program has not given the checksums of the loaded state");
   return fail(ErrorCode::kDamaged,
               "the loaded state has other checksums than this build had at the image's txid: "
               "apply() has changed what save() was reading, or load() does not restore all; "

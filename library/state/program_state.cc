@@ -41,9 +41,10 @@ void reset_state_of(StateMachine& machine) {
 }
 
 Result<void> finish_load_of(StateMachine& machine) {
-  if (auto* records = dynamic_cast<RecordMaps*>(&machine))
-    return detail::MapSet::of(*records).finish_load();
-  return machine.finish_load();
+  auto* const records = dynamic_cast<RecordMaps*>(&machine);
+  return step_of_load([&] {
+    return records != nullptr ? detail::MapSet::of(*records).finish_load() : machine.finish_load();
+  });
 }
 
 void ProgramState::add_checksums(std::vector<PartChecksum>& parts) const {

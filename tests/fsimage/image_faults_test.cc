@@ -1,6 +1,7 @@
 // Each disk operation of saving, loading and removing images fails once. The error names it,
 // and published images do not change.
 #include <cerrno>
+#include <new>
 
 #include "tests/fsimage/image_fixture.h"
 
@@ -32,6 +33,23 @@ class ImageFaults : public ImageFixture {
     EXPECT_TRUE(verify(7)) << what;
   }
 };
+
+TEST_F(ImageFaults, a_load_without_memory_is_no_corruption_and_can_be_repeated) {
+  const auto at_once = [](ImageSource&) -> Result<void> { throw std::bad_alloc(); };
+  const auto in_a_chunk = [](ImageSource& source) {
+    for (const ImageSource::Section& section : source.sections())
+      source.consume(section.info.id, [](std::uint32_t, const RecordView&) -> Result<void> {
+        throw std::bad_alloc();
+      });
+    return ok();
+  };
+  for (const auto declare : {+at_once, +in_a_chunk}) {
+    const Result<LoadedImage> loaded = world_.wait(images().load(TxId{6}, declare));
+    EXPECT_EQ(loaded.error().code(), ErrorCode::kRefused);
+    EXPECT_THAT(loaded.error().text(), HasSubstr("out of memory"));
+    EXPECT_TRUE(load(6));
+  }
+}
 
 TEST_F(ImageFaults, every_operation_of_a_save_may_fail) {
   images();
