@@ -1,6 +1,7 @@
 #include "library/records/generations.h"
 
 #include <algorithm>
+#include <new>
 
 namespace varve::detail {
 
@@ -26,9 +27,22 @@ std::shared_ptr<const void> Generations::freeze() {
 
 void Generations::retire(const void* object, std::size_t bytes, Generation born, Destroy destroy) {
   if (!seen(born)) return destroy(object);
-  views_.back().kept.push_back({object, destroy, bytes, born});
+  try {
+    views_.back().kept.push_back({object, destroy, bytes, born});
+  } catch (const std::bad_alloc&) {
+    return;
+  }
   held_bytes_ += bytes;
   kept_since_freeze_ += bytes;
+}
+
+void Generations::keep_old_value(const void* value, std::size_t bytes, Generation born,
+                                 Destroy destroy) {
+  try {
+    old_values_.push_back({value, destroy, bytes, born});
+  } catch (const std::bad_alloc&) {
+    return;
+  }
 }
 
 void Generations::retire_old_values() {

@@ -5,6 +5,8 @@
 // Invariant: an object that has left the map is kept by the newest view that may see it. When that
 //            view is released, the object goes to the next older view that sees it, or is freed.
 //            So memory follows the live views, and not the number of changes.
+// Errors:    an object leaks if there is no memory to note it. An exception would leave a key in
+//            the caller's tree that is retired too, and the next reset would free that key twice.
 #pragma once
 
 #include <atomic>
@@ -40,9 +42,7 @@ class Generations {
   // always does.
   void keep_old_values() { keeps_old_values_ = true; }
   bool keeps_old_values() const { return keeps_old_values_; }
-  void keep_old_value(const void* value, std::size_t bytes, Generation born, Destroy destroy) {
-    old_values_.push_back({value, destroy, bytes, born});
-  }
+  void keep_old_value(const void* value, std::size_t bytes, Generation born, Destroy destroy);
   void drop_old_values() {
     if (!old_values_.empty()) retire_old_values();
   }

@@ -38,6 +38,7 @@ void MapSet::clear_maps() {
     CHECK(std::ranges::count(maps_, map->name(), &RecordTable::name) == 1, map->name());
     map->clear();
   }
+  is_torn_ = false;
 }
 
 Result<void> MapSet::finish_load() {
@@ -75,28 +76,38 @@ Reply MapSet::transact(const std::function<Reply()>& change) {
   MachineHooks& hooks = MachineHooks::of(state_);
   std::atomic_ref(hooks.has_touched_transient).store(false, std::memory_order_relaxed);
   phase_ = Phase::kTransaction;
+  bool has_ended = false;
+  KJ_DEFER(if (!has_ended) abandon());
   Reply reply;
   try {
     reply = change();
+    check_is_whole();
   } catch (Rollback& rollback) {
     undo();
-    return std::move(rollback.reply);
-  } catch (const std::bad_alloc&) {
-    phase_ = Phase::kOutside;  // a tree may be half changed, and only a load mends that
-    for (RecordTable* map : maps_) map->commit();
-    throw;
+    reply = std::move(rollback.reply);
   } catch (...) {
     undo();
-    hooks.has_undone = true;
+    has_ended = hooks.has_undone = true;
     throw;
   }
   phase_ = Phase::kOutside;
   for (RecordTable* map : maps_) map->commit();
   reclaim();
+  has_ended = true;
   return reply;
 }
 
+// The transaction can be neither committed nor undone. Its notes must not outlast the next load.
+void MapSet::abandon() {
+  phase_ = Phase::kOutside;
+  for (RecordTable* map : maps_) map->forget_undo();
+  // The outer machine may have undone its own part.
+  if (const StateMachine* outer = MachineHooks::of(state_).outer)
+    MachineHooks::of(*outer).has_undone = false;
+}
+
 void MapSet::undo() {
+  check_is_whole();
   KJ_DEFER(phase_ = Phase::kOutside);
   undo_maps();
   if (std::atomic_ref(MachineHooks::of(state_).has_touched_transient).load()) {
@@ -104,9 +115,11 @@ void MapSet::undo() {
     phase_ = Phase::kTransaction;
     clear_maps();
     state_.reset();
+    check_is_whole();
     undo_maps();
     phase_ = Phase::kTransaction;
     const Result<void> rebuilt = state_.finish_load();
+    check_is_whole();
     undo_maps();
     if (!rebuilt)
       throw std::runtime_error("finish_load() after an undo: " + rebuilt.error().text());

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <new>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,12 +58,21 @@ class MapSet {
   }
 
   // Runs a transaction (R150). After an exception the maps are as before, the state's hooks say
-  // `has_undone`, and the exception goes on. A Rollback gives its reply instead.
+  // `has_undone`, and the exception goes on. A Rollback gives its reply instead. Without
+  // `has_undone` the maps are torn or the undo has failed, and only reset() mends the state.
   Reply transact(const std::function<Reply()>& change);
   // The bytes that apply() reads; empty at other times.
   Bytes& applied() { return applied_; }
   bool is_in_transaction() const { return phase_ == Phase::kTransaction; }
   bool is_undoing() const { return phase_ == Phase::kUndo; }
+  // An allocation has failed within the change of a tree, which may be half changed now.
+  void note_tear() { is_torn_ = true; }
+  bool is_torn() const { return is_torn_; }
+  // Throws std::bad_alloc in a transaction with torn maps: the program may have caught the first.
+  void check_is_whole() const {
+    if (is_torn_ && is_in_transaction()) [[unlikely]]
+      throw std::bad_alloc();
+  }
 
   // kInvalidArgument: the first reset() has dropped records of the constructor.
   Result<void> check_constructor() const;
@@ -74,6 +84,7 @@ class MapSet {
 
   void undo();
   void undo_maps();
+  void abandon();
 
   RecordMaps& state_;
   const capnp::StructSchema transaction_;
@@ -84,6 +95,7 @@ class MapSet {
   const RecordTable* constructed_ = nullptr;     // a map whose records the first reset() dropped
   std::vector<ObjectBytes> members_;
   Phase phase_ = Phase::kOutside;
+  bool is_torn_ = false;
   Bytes applied_;
 };
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <new>
 #include <optional>
 #include <ranges>
 #include <span>
@@ -74,6 +75,16 @@ void RecordTable::refuse_misuse(std::string_view what) const {
 void RecordTable::begin_change() const {
   check_change(set_.state(), name_);
   if (const StateMachine* outer = MachineHooks::of(set_.state()).outer) check_change(*outer, name_);
+  set_.check_is_whole();
+}
+
+void RecordTable::change_trees(const auto& change) {
+  try {
+    change();
+  } catch (const std::bad_alloc&) {
+    set_.note_tear();
+    throw;
+  }
 }
 
 TreePlace RecordTable::find(KeySpan key) const {
@@ -229,31 +240,36 @@ void RecordTable::store(const TreePlace& place, KeySpan key, Bytes record, const
   }
   prepare_change(key, place);
   ++changes_;
-  if (place.is_found) return replace(place, key, record);
-  const auto* const cell = Cell<Bytes>::make(record, tree_.begin_change());
-  KeyParts id;
-  id.append(key);
-  point_into(id, record, cell->value());
-  announce(id, record, *cell, cell->value(), false);
-  tree_.insert(place, id, cell);
+  const Generation born = tree_.begin_change();
+  const bool overwrites =
+      place.is_found && may_overwrite(*record_cell(place.leaf, place.index), record);
+  // A client may choose the size of a record, so this allocation must not tear the trees.
+  const Cell<Bytes>* const cell = overwrites ? nullptr : Cell<Bytes>::make(record, born);
+  change_trees([&] {
+    if (place.is_found) return replace(place, key, record, cell);
+    KeyParts id;
+    id.append(key);
+    point_into(id, record, cell->value());
+    announce(id, record, *cell, cell->value(), false);
+    tree_.insert(place, id, cell);
+  });
 }
 
-void RecordTable::replace(const TreePlace& place, KeySpan key, Bytes record) {
+// Without a cell it overwrites the old record.
+void RecordTable::replace(const TreePlace& place, KeySpan key, Bytes record,
+                          const Cell<Bytes>* cell) {
   using RecordCell = Cell<Bytes>;
   auto* const old = const_cast<RecordCell*>(record_cell(place.leaf, place.index));
   const std::byte* const slot = place.leaf->slot(place.index, layout_.key_bytes);
   const KeyParts old_id = key_in(layout_, slot);
   const RecordCell* const kept = kept_record(layout_, slot);
   const Bytes old_home = (kept != nullptr ? kept : old)->value();
-  const Generation born = tree_.begin_change();
-  if (may_overwrite(*old, record)) {
-    count_out(*old);
+  count_out(*old);
+  if (cell == nullptr) {
     announce(old_id, record, *old, old_home, false);
     old->overwrite(record);
     return;
   }
-  const RecordCell* const cell = RecordCell::make(record, born);
-  count_out(*old);
   const bool has_entries_within = !indexes_.empty() && TableIndex::point_into_record(old_id);
   if (kept == nullptr && has_entries_within && may_keep(*old)) {
     if (const auto owner = keeping_record(layout_, slot, *old)) {
@@ -295,9 +311,11 @@ bool RecordTable::erase(KeySpan key) {
     for (const auto& index : indexes_) index->prepare(&old, nullptr);
   }
   prepare_change(key, place);
-  for (const auto& index : indexes_) index->update(key, {}, false);
-  if (tells_follower()) follower_->on_change(key, {});
-  remove(place);
+  change_trees([&] {
+    for (const auto& index : indexes_) index->update(key, {}, false);
+    if (tells_follower()) follower_->on_change(key, {});
+    remove(place);
+  });
   return true;
 }
 
@@ -316,8 +334,13 @@ void RecordTable::clear() {
   begin_change();
   loader_ = RunLoader(layout_);
   loaded_checksum_ = loaded_bytes_ = 0;
-  if (tree_.root() == nullptr) return;
+  // The index of a torn map may have an entry that the map lacks.
+  if (tree_.root() == nullptr && !set_.is_torn()) return;
   freeze_for_loops();
+  change_trees([this] { clear_trees(); });
+}
+
+void RecordTable::clear_trees() {
   const bool saves_trees = set_.is_in_transaction() && !cleared_;
   if (saves_trees) {
     cleared_ = {{tree_.tree()}, checksum_, record_bytes_, kept_bytes_};
@@ -326,7 +349,7 @@ void RecordTable::clear() {
   ++changes_;
   for (const auto& index : indexes_) index->tree().clear();
   // A transaction that clears again would keep each of its trees.
-  while (!saves_trees && !old_trees_.empty() && tree_.root() != nullptr)
+  while (!saves_trees && !set_.is_torn() && !old_trees_.empty() && tree_.root() != nullptr)
     remove(find(key_in(layout_, TreeCursor::at_rank(tree_.root(), 0).leaf, 0)));
   if (tree_.root() != nullptr) {
     keep_tree();
@@ -350,6 +373,10 @@ void RecordTable::commit() {
                            place.is_found ? record_at(place.leaf, place.index) : Bytes());
     }
   }
+  forget_undo();
+}
+
+void RecordTable::forget_undo() {
   undo_.clear();
   cleared_.reset();
 }

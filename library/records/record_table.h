@@ -66,9 +66,10 @@ class RecordTable final {
 
   // What the state asks of each of its maps.
   const std::string& name() const { return name_; }
-  // These two end a transaction of the MapSet.
+  // Each of these three ends a transaction of the MapSet.
   void commit();
   void undo();
+  void forget_undo();
   capnp::StructSchema type() const { return check_.type(); }
   std::unique_ptr<const FrozenTable> freeze();
   void load(ImageSource& source, const ImageSource::Section& section);
@@ -122,12 +123,15 @@ class RecordTable final {
   void refuse_misuse(std::string_view what) const;
   void prepare_change(KeySpan key, const TreePlace& place);
   void freeze_for_loops();
+  // Runs the part of a change that a failed allocation leaves half done.
+  void change_trees(const auto& change);
+  void clear_trees();
   bool tells_follower() const;
   bool loses_inner_change(const TreePlace& place, const Replaced* replaced, bool moves,
                           std::optional<std::size_t> nested) const;
   bool was_put_since(std::size_t first, const TreePlace& place) const;
   void store(const TreePlace& place, KeySpan key, Bytes record, const ReadRecord& read);
-  void replace(const TreePlace& place, KeySpan key, Bytes record);
+  void replace(const TreePlace& place, KeySpan key, Bytes record, const Cell<Bytes>* cell);
   bool may_keep(const Cell<Bytes>& old) const;
   void announce(KeySpan id, Bytes record, const Cell<Bytes>& cell, Bytes home, bool follows);
   bool may_overwrite(const Cell<Bytes>& old, Bytes record) const;
