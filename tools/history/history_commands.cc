@@ -192,6 +192,7 @@ struct HistoryRun {
   std::vector<std::string> keys;
   std::optional<std::uint64_t> last;
   std::string directory;
+  bool debugs = false;
   std::uint16_t port = 0;
 };
 
@@ -205,6 +206,7 @@ Task<Result<void>> run_explain(KeptHistory& history, const HistoryRun& run) {
 
 Task<Result<void>> run_replay(KeptHistory& history, const HistoryRun& run) {
   CO_TRY(co_await history.open());
+  if (run.debugs) co_return co_await debug_transaction(history, run.state.machine, run.to);
   co_return co_await replay_to_image(history, run.state.machine, run.to, run.directory);
 }
 
@@ -263,6 +265,12 @@ class HistoryCommands {
                      "write the image into this new directory; default: replay-TXID")
         ->type_name("DIR");
     command_->add_flag("--json", run_->view.options.json, "print the result as JSON");
+    command_
+        ->add_flag("--debug", run_->debugs,
+                   "write no image; stop a debugger before the last transaction, and apply that "
+                   "transaction even if it is skipped")
+        ->excludes("--output")
+        ->excludes("--json");
     add_place();
   }
 

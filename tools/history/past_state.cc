@@ -3,11 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 
 #include "base/result.h"
 #include "fsimage/section_loader.h"
 
 namespace varve {
+namespace {
+
+// A debugger sees an ignored signal too. Without a debugger nothing happens.
+void stop_in_debugger() {
+  const auto before = std::signal(SIGTRAP, SIG_IGN);
+  std::raise(SIGTRAP);
+  std::signal(SIGTRAP, before);
+}
+
+}  // namespace
 
 Result<void> check_machine_fits(const KeptHistory& history, const StateMachine& machine) {
   const SegmentStart& written = history.index().opening();
@@ -24,6 +35,9 @@ Result<void> check_machine_fits(const KeptHistory& history, const StateMachine& 
 Task<Result<TxId>> PastState::load(Base base) {
   CO_ASSIGN_OR_RETURN(std::vector<TxId> bases, history_.index().bases_for(target_));
   CO_TRY(check_machine_fits(history_, live_.machine()));
+  if (debugs_target_ && std::erase(bases, target_) > 0 && bases.empty())
+    co_return fail(ErrorCode::kNotFound,
+                   fmt::format("the state before txid {} is not kept", target_.value));
   if (base == Base::kNewest) std::ranges::reverse(bases);
   for (const TxId txid : bases) {
     CO_TRY(live_.reset());
@@ -89,15 +103,16 @@ Result<void> PastState::apply(const FrameHeader& header, const TransactionCursor
   } else if (header.frame_kind() == FrameKind::kConfiguration) {
     point_.configuration = as_text(transaction.bytes());
   }
-  if (history_.index().is_skipped(transaction.txid())) {
+  if (debugs_target_ && transaction.txid() == target_) {
+    stop_in_debugger();
+  } else if (history_.index().is_skipped(transaction.txid())) {
     live_.skip(transaction, history_.index().skip_of(transaction.txid()));
     return ok();
   }
   const bool is_data = header.frame_kind() == FrameKind::kData;
   if (is_data ? !live_.apply(transaction) : !live_.apply_record(header.frame_kind(), transaction)) {
-    if (live_.failure()->cause == ApplyFailure::Cause::kOutOfMemory)
-      return fail(error_of(*live_.failure(), live_.machine()));
-    const bool threw = live_.failure()->cause == ApplyFailure::Cause::kThrew;
+    const bool threw = live_.failure()->cause == ApplyFailure::Cause::kThrew ||
+                       live_.failure()->cause == ApplyFailure::Cause::kOutOfMemory;
     return fail(
         ErrorCode::kRefused,
         fmt::format("{} at transaction {}: {}; --to {} gives the state before it",

@@ -33,6 +33,10 @@ class PastState {
   // also after a control record: an upgrade changes the state too.
   Task<Result<void>> advance(Applied applied = nullptr);
 
+  // Before load(): advance() applies the target even if a record skips it, and a debugger stops
+  // just before that.
+  void debug_target() { debugs_target_ = true; }
+
   // Within a frame the log has no digest: the point's digest is zero there.
   const ImagePoint& point() const { return point_; }
   std::function<void(ImageSink&)> freeze() { return live_.freeze(); }
@@ -46,6 +50,7 @@ class PastState {
   KeptHistory& history_;
   LiveState live_;
   const TxId target_;
+  bool debugs_target_ = false;
   ImagePoint point_;
 };
 

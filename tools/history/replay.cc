@@ -62,4 +62,14 @@ Task<Result<void>> replay_to_image(KeptHistory& history, StateMachine& machine, 
   co_return ok();
 }
 
+Task<Result<void>> debug_transaction(KeptHistory& history, StateMachine& machine, LogMoment to) {
+  CO_ASSIGN_OR_RETURN(const TxId target, co_await history.txid_at(to));
+  PastState past(history, machine, target);
+  past.debug_target();
+  CO_TRY(co_await past.load(PastState::Base::kNewest));
+  CO_TRY(co_await past.advance());
+  history.viewer().note(fmt::format("this program applies transaction {}", target.value));
+  co_return ok();
+}
+
 }  // namespace varve

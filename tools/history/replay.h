@@ -14,4 +14,9 @@ namespace varve {
 Task<Result<void>> replay_to_image(KeptHistory& history, StateMachine& machine, LogMoment to,
                                    std::string directory);
 
+// Applies the transaction at `to`, even if a record skips it, and writes nothing. A debugger stops
+// just before that transaction.
+// Errors:  kRefused, with the exception's text, when apply() throws.
+Task<Result<void>> debug_transaction(KeptHistory& history, StateMachine& machine, LogMoment to);
+
 }  // namespace varve
