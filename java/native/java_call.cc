@@ -104,7 +104,8 @@ jobject JavaCall::call(const JavaMethod& method, const jvalue* values) {
 }
 
 Error JavaCall::take_exception() {
-  const jvalue thrown = value_of(own(env_->ExceptionOccurred()));
+  exception_ = own(env_->ExceptionOccurred());
+  const jvalue thrown = value_of(exception_);
   env_->ExceptionClear();
   jobject lack = call({"lackOfMemoryIn", "(Ljava/lang/Throwable;)Ljava/lang/Throwable;"}, &thrown);
   lacks_memory_ = lack != nullptr || env_->ExceptionCheck() == JNI_TRUE;
@@ -112,9 +113,8 @@ Error JavaCall::take_exception() {
   jobject text = call({"describe", "(Ljava/lang/Throwable;)[B"}, &thrown);
   if (env_->ExceptionCheck() == JNI_FALSE) return Error(ErrorCode::kRefused, bytes_of(text));
   env_->ExceptionClear();
-  return Error(ErrorCode::kRefused,
-               "an exception that cannot be printed, as after a java.lang.OutOfMemoryError; if the "
-               "JVM is out of memory, restart with a larger heap and skip nothing");
+  return {ErrorCode::kRefused,
+          lacks_memory_ ? "java.lang.OutOfMemoryError" : "an exception that cannot be printed"};
 }
 
 jobject JavaCall::own(jobject local) {

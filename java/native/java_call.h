@@ -58,13 +58,15 @@ class JavaCall {
   // becomes a direct buffer, which Java must not keep.
   template <typename... Arguments>
   Result<jobject> invoke(const JavaMethod& method, Arguments... arguments) {
-    if (env_ == nullptr) return fail(ErrorCode::kClosed, "the JVM takes no more threads");
+    if (env_ == nullptr) return fail(ErrorCode::kRefused, "the JVM has no room for a thread");
     const std::array<jvalue, sizeof...(Arguments) + 1> values{value_of(arguments)...};
     return invoke_with(method, values.data());
   }
 
-  // True: the exception of the last invoke() came from a full heap.
-  bool lacks_memory() const { return lacks_memory_; }
+  // True: the last invoke() has failed for a full heap.
+  bool lacks_memory() const { return lacks_memory_ || env_ == nullptr; }
+  // The exception of the last invoke() that has failed, or null.
+  jobject exception() const { return exception_; }
 
   // These two take the result of invoke(). Null gives no bytes, and no object.
   std::string bytes_of(jobject array) const;
@@ -85,9 +87,10 @@ class JavaCall {
   JNIEnv* env_;
   jobject peer_;
   Inside before_;
+  jobject exception_ = nullptr;
   bool lacks_memory_ = false;
   bool lacks_argument_ = false;  // then an OutOfMemoryError is pending
-  std::array<jobject, 8> locals_{};
+  std::array<jobject, 16> locals_{};
   std::size_t local_count_ = 0;
 };
 

@@ -132,7 +132,12 @@ Result<std::uint64_t> JavaMachine::serve_timers(const JavaTimers::Request& reque
 }
 
 Result<void> JavaMachine::validate(Bytes transaction) const {
-  if (validates_) TRY(JavaCall(*callbacks_).invoke(validate_, as_text(transaction)));
+  if (!validates_) return ok();
+  JavaCall call(*callbacks_);
+  const Result<jobject> valid = call.invoke(validate_, as_text(transaction));
+  // A full heap says nothing about the transaction.
+  if (!valid && call.lacks_memory()) throw OutOfMemory(valid.error().text());
+  TRY(valid);
   return ok();
 }
 
@@ -148,11 +153,12 @@ Reply JavaMachine::apply_in_java(TxId txid, Bytes transaction) {
   const auto number = static_cast<jlong>(txid.value);
   const bool fits = bytes.size() <= exchange_.size();
   if (fits) std::ranges::copy(bytes, exchange_.begin());
-  jobject large_reply = or_throw_after_undo(
+  jobject large_data = or_throw_after_undo(
       call, fits ? call.invoke(apply_, version_now(), number, static_cast<jint>(bytes.size()))
                  : call.invoke(apply_large_, version_now(), number, bytes));
-  if (large_reply != nullptr) return reply_of(call.bytes_of(large_reply));
-  return reply_of({exchange_.data(), exchange_.size()});
+  Reply reply = reply_of({exchange_.data(), exchange_.size()});
+  if (large_data != nullptr) reply.data = call.bytes_of(large_data);
+  return reply;
 }
 
 void JavaMachine::upgrade(std::uint32_t to) {
@@ -174,10 +180,28 @@ void JavaMachine::expire(std::size_t set, const std::string& key) {
 
 // For a call that changes the state. A MapState undoes its own changes.
 jobject JavaMachine::or_throw_after_undo(JavaCall& call, Result<jobject> result) {
-  if (!result && !call.lacks_memory())
-    detail::MachineHooks::of(*this).has_undone =
-        call.invoke(has_undone_).value_or(nullptr) != nullptr;
-  return or_throw(call, std::move(result));
+  if (result) return *result;
+  const bool lacks_memory = call.lacks_memory();  // the next calls may fail in another way
+  jobject exception = call.exception();
+  detail::MachineHooks::of(*this).has_undone =
+      call.invoke(has_undone_).value_or(nullptr) != nullptr;
+  note_throw_place(call, exception);
+  if (lacks_memory) throw OutOfMemory(result.error().text());
+  throw std::runtime_error(result.error().text());
+}
+
+void JavaMachine::note_throw_place(JavaCall& call, jobject exception) {
+  // A leader takes each place when its skip is durable. A standby takes none.
+  constexpr std::size_t kPlacesMax = 4096;
+  const Result<jobject> place = call.invoke(place_of_, exception);
+  if (!place) return;
+  throw_places_[detail::MachineHooks::of(*this).txid] = call.bytes_of(*place);
+  if (throw_places_.size() > kPlacesMax) throw_places_.erase(throw_places_.begin());
+}
+
+std::string JavaMachine::take_throw_place(TxId txid) {
+  const auto known = throw_places_.extract(txid);
+  return known ? std::move(known.mapped()) : "at a place for which there was no memory";
 }
 
 void JavaMachine::add_checksums(std::vector<PartChecksum>& parts) const {
@@ -193,23 +217,36 @@ void JavaMachine::version_has_changed() {
 }
 
 std::shared_ptr<const StateView> JavaMachine::freeze() {
-  if (has_views_) return view_from(view_);
-  return std::make_shared<JavaView>(fail(ErrorCode::kRefused, "this program answers no queries"));
+  if (!has_views_)
+    return std::make_shared<JavaView>(fail(ErrorCode::kRefused, "this program answers no queries"));
+  JavaCall call(*callbacks_);
+  const std::shared_ptr<JavaView> view = view_from(call, view_);
+  if (view->object || !call.lacks_memory()) return view;
+  // The engine asks for no other view before the next write, so each reader must try again.
+  const auto changes =
+      static_cast<jlong>(FieldReader({exchange_.data(), exchange_.size()}).number());
+  view->stand_in = [this, version = version_now(), changes] {
+    JavaCall later(*callbacks_);
+    return later.invoke(failed_view_, version, changes).map([&](jobject made) {
+      return later.keep(made);
+    });
+  };
+  return view;
 }
 
 std::shared_ptr<const StateView> JavaMachine::freeze_for_image() {
-  return view_from(save_);
+  JavaCall call(*callbacks_);
+  return view_from(call, save_);
 }
 
-std::shared_ptr<const StateView> JavaMachine::view_from(const JavaMethod& method) {
-  JavaCall call(*callbacks_);
+std::shared_ptr<JavaView> JavaMachine::view_from(JavaCall& call, const JavaMethod& method) {
   const Result<jobject> made = call.invoke(method, version_now());
   if (!made) return with_timers(fail(made.error().within(method.name)));
   if (*made != nullptr) return with_timers(call.keep(*made));
   return with_timers(fail(ErrorCode::kRefused, std::string(method.name) + "() has returned null"));
 }
 
-std::shared_ptr<const StateView> JavaMachine::with_timers(Result<SharedObject> object) {
+std::shared_ptr<JavaView> JavaMachine::with_timers(Result<SharedObject> object) {
   auto view = std::make_shared<JavaView>(std::move(object));
   if (timers_ != nullptr) view->timers = timers_->freeze();
   return view;
@@ -217,7 +254,7 @@ std::shared_ptr<const StateView> JavaMachine::with_timers(Result<SharedObject> o
 
 Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
   const RunningScope running({this, &static_cast<const JavaView&>(view)});
-  const Result<SharedObject>& object = running_here.view->object;
+  const Result<SharedObject> object = running_here.view->get();
   JavaCall call(*callbacks_);
   const Result<jobject> reply =
       !object ? fail(object.error()) : call.invoke(query_, (*object)->get(), as_text(question));
@@ -228,7 +265,7 @@ Result<Reply> JavaMachine::query(const StateView& view, Bytes question) const {
 // As a listener, a call may submit through its Leadership.
 Result<Reply> JavaMachine::answer_call(Call& call, Bytes message) const {
   const RunningScope running({this, &static_cast<const JavaView&>(call.view()), &call});
-  const Result<SharedObject>& object = running_here.view->object;
+  const Result<SharedObject> object = running_here.view->get();
   JavaCall java(*callbacks_, Inside::kListener);
   const Result<jobject> reply =
       !object ? fail(object.error())
@@ -241,7 +278,7 @@ Result<Reply> JavaMachine::answer_call(Call& call, Bytes message) const {
 std::string JavaMachine::gauges(const StateView& view) const {
   const RunningScope running({this, &static_cast<const JavaView&>(view)});
   JavaCall call(*callbacks_);
-  const SharedObject object = or_throw(call, running_here.view->object);
+  const SharedObject object = or_throw(call, running_here.view->get());
   const std::string fields = call.bytes_of(or_throw(call, call.invoke(gauges_, object->get())));
   std::string lines;
   for (FieldReader in(fields); in.has_more();) {
@@ -273,7 +310,7 @@ void JavaMachine::save(std::shared_ptr<const StateView> view, ImageSink& sink) c
   if (timers_ != nullptr) timers_->save(frozen.timers, behind);
 }
 
-// After a failure Callbacks.java refuses all but the next reset.
+// After a failure Callbacks.java tries again before the next call, and fails that one.
 void JavaMachine::reset() {
   if (timers_ != nullptr) timers_->reset();
   (void)JavaCall(*callbacks_).invoke(reset_, version_now());

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -17,6 +18,7 @@
 
 #include "java/native/java_call.h"
 #include "java/native/java_timers.h"
+#include "library/state/throw_place.h"
 #include "varve/calls.h"
 #include "varve/state_machine.h"
 
@@ -25,7 +27,11 @@ namespace varve::java {
 // What view() or save() has returned in Java. An error: it has thrown, or it has returned null.
 struct JavaView final : StateView {
   explicit JavaView(Result<SharedObject> made) : object(std::move(made)) {}
+  Result<SharedObject> get() const { return stand_in ? stand_in() : object; }
+
   const Result<SharedObject> object;
+  // After a full heap: makes the FailedView for which the heap had no room.
+  std::function<Result<SharedObject>()> stand_in;
   std::shared_ptr<const StateView> timers;  // null: the program has none
 };
 
@@ -40,7 +46,7 @@ struct Running {
   static Result<Running> on_this_thread();
 };
 
-class JavaMachine final : public StateMachine {
+class JavaMachine final : public StateMachine, public KnowsThrowPlaces {
  public:
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
@@ -48,6 +54,7 @@ class JavaMachine final : public StateMachine {
   Result<std::uint64_t> serve_timers(const JavaTimers::Request& request) const;
   bool has_gauges() const { return has_gauges_; }
   std::string gauges(const StateView& view) const;
+  std::string take_throw_place(TxId txid) override;
 
   SchemaInfo schema() const override { return {.name = name_}; }
   Versions versions() const override { return versions_; }
@@ -73,10 +80,11 @@ class JavaMachine final : public StateMachine {
   Reply apply_in_java(TxId txid, Bytes transaction);
   void expire(std::size_t set, const std::string& key);
   Result<Reply> answer_call(Call& call, Bytes message) const;
-  std::shared_ptr<const StateView> with_timers(Result<SharedObject> object);
+  std::shared_ptr<JavaView> with_timers(Result<SharedObject> object);
   jobject or_throw_after_undo(JavaCall& call, Result<jobject> result);
   jint version_now() const { return static_cast<jint>(version()); }
-  std::shared_ptr<const StateView> view_from(const JavaMethod& method);
+  void note_throw_place(JavaCall& call, jobject exception);
+  std::shared_ptr<JavaView> view_from(JavaCall& call, const JavaMethod& method);
   Result<void> take_chunk(std::uint32_t chunk, const RecordView& records);
 
   const SharedObject callbacks_;
@@ -91,7 +99,8 @@ class JavaMachine final : public StateMachine {
   bool has_gauges_ = false;
   std::optional<SubmitterRule<>> submitter_rule_;
   std::optional<Calls<>> calls_;
-  std::unique_ptr<JavaTimers> timers_;  // null: the program has none
+  std::unique_ptr<JavaTimers> timers_;        // null: the program has none
+  std::map<TxId, std::string> throw_places_;  // the loop's
 
   std::mutex loading_;
   std::uint32_t next_chunk_ = 0;                       // under loading_
@@ -103,9 +112,11 @@ class JavaMachine final : public StateMachine {
   const JavaMethod apply_{"apply", "(IJI)[B"};
   const JavaMethod apply_large_{"applyLarge", "(IJ[B)[B"};
   const JavaMethod upgrade_{"upgrade", "(I)V"};
-  const JavaMethod has_undone_{"hasUndone", "()[B"};
+  const JavaMethod has_undone_{"hasUndone", "()Ljava/lang/Object;"};
+  const JavaMethod place_of_{"placeOf", "(Ljava/lang/Throwable;)[B"};
   const JavaMethod checksum_{"checksum", "(I)V"};
   const JavaMethod view_{"view", "(I)Ljava/lang/Object;"};
+  const JavaMethod failed_view_{"failedView", "(IJ)Ljava/lang/Object;"};
   const JavaMethod query_{"query", "(Ljava/lang/Object;[B)[B"};
   const JavaMethod expire_{"expire", "(II[B)V"};
   const JavaMethod call_{"call", "(Ljava/lang/Object;J[B[B)[B"};

@@ -30,8 +30,8 @@ final class Callback {
 
   void begin() {
     if (thread != Thread.currentThread()) {
+      descendants.set(true); // first, because the heap may be full
       thread = Thread.currentThread();
-      descendants.set(true);
     }
     began = System.nanoTime() | 1;
   }

@@ -37,7 +37,8 @@ final class Callbacks extends Peer {
   private int version; // that the machine knows of
   private long changes; // counts the calls that may change the state
   private volatile Throwable failedReset;
-  private boolean hasUndone;
+  private boolean hasBegunChange; // of a machine without maps; false again when the change ends
+  private Throwable failedActive; // by onActive() in this term; the listener's thread has it
 
   Callbacks(
       StateMachine machine,
@@ -77,7 +78,7 @@ final class Callbacks extends Peer {
 
   /** The library cannot know that reset() has failed, so the start asks. */
   void checkReset() throws VarveException {
-    if (failedReset != null) {
+    if (failedReset != null && lackOfMemoryIn(failedReset) == null) {
       throw new VarveException(ErrorCode.REFUSED, "reset() has thrown " + failedReset, failedReset);
     }
   }
@@ -110,19 +111,25 @@ final class Callbacks extends Peer {
     return applyLarge(inForce, txid, transaction);
   }
 
-  /** Returns null when the reply is in the exchange. */
+  /**
+   * Puts the reply into the exchange. Returns its data if that does not fit, and else null. Nothing
+   * is allocated after the machine has returned, because nobody could undo the transaction then.
+   */
   synchronized byte[] applyLarge(int inForce, long txid, byte[] transaction) {
-    changes++;
+    ByteBuffer bytes = ByteBuffer.wrap(transaction);
     try {
-      enter(inForce);
-      Reply reply = machine.apply(txid, ByteBuffer.wrap(transaction));
-      byte[] data = Objects.requireNonNull(reply, "apply() has returned null").data();
-      if (data.length > EXCHANGE_BYTES - REPLY_HEAD_BYTES) {
-        return fieldsOf(reply);
+      beginChange(inForce);
+      Reply reply = machine.apply(txid, bytes);
+      if (reply == null) {
+        throw new NullPointerException("apply() has returned null");
       }
+      byte[] data = reply.data();
+      boolean fits = data.length <= EXCHANGE_BYTES - REPLY_HEAD_BYTES;
+      int size = fits ? data.length : 0;
       exchange.clear();
-      exchange.putLong(reply.code()).putLong(data.length).put(data);
-      return null;
+      exchange.putLong(reply.code()).putLong(size).put(data, 0, size);
+      endChange();
+      return fits ? null : data;
     } catch (Throwable thrown) {
       failed("apply() at txid " + txid, transaction, thrown);
       throw thrown;
@@ -130,10 +137,10 @@ final class Callbacks extends Peer {
   }
 
   synchronized void upgrade(int to) {
-    changes++;
     try {
-      enter(to);
+      beginChange(to);
       machine.upgrade(to);
+      endChange();
     } catch (Throwable thrown) {
       failed("upgrade()", new byte[0], thrown);
       throw thrown;
@@ -141,19 +148,23 @@ final class Callbacks extends Peer {
   }
 
   synchronized void expire(int inForce, int set, byte[] key) {
-    changes++;
     try {
-      enter(inForce);
+      beginChange(inForce);
       maps.expire(set, new String(key, UTF_8));
+      endChange();
     } catch (Throwable thrown) {
       failed("The function of a timer", key, thrown);
       throw thrown;
     }
   }
 
-  /** After an exception of apply() or upgrade(). Returns null if that has changed the state. */
-  synchronized byte[] hasUndone() {
-    return hasUndone ? new byte[0] : null;
+  /**
+   * After a change has failed, also if a full heap has kept it from beginning. Returns null if the
+   * state may differ from that before. It allocates nothing.
+   */
+  synchronized Object hasUndone() {
+    boolean mayDiffer = maps != null ? maps.hasBegunChange : hasBegunChange;
+    return mayDiffer || failedReset != null ? null : this;
   }
 
   /** Puts one number for each name in traits() into the exchange. */
@@ -172,14 +183,20 @@ final class Callbacks extends Peer {
     }
   }
 
+  /** It leaves a number in the exchange. After a full heap failedView() needs that number. */
   synchronized Object view(int inForce) {
+    exchange.putLong(0, changes);
     try {
       enter(inForce);
       return machine.view();
     } catch (Throwable thrown) {
       session.refusals.logOnce("view()", thrown);
-      return new FailedView(inForce, thrown);
+      return new FailedView(inForce, changes, thrown);
     }
+  }
+
+  Object failedView(int inForce, long changesThen) {
+    return new FailedView(inForce, changesThen, new OutOfMemoryError("the heap was full"));
   }
 
   byte[] query(Object view, byte[] question) {
@@ -240,11 +257,16 @@ final class Callbacks extends Peer {
 
   synchronized void reset(int inForce) {
     changes++;
+    tryReset(inForce);
+  }
+
+  private void tryReset(int inForce) {
     failedReset = null;
     session.thrown = null;
     try {
       enter(inForce);
       machine.reset();
+      endChange();
     } catch (Throwable thrown) {
       failedReset = thrown;
       stopped("reset()", thrown);
@@ -282,39 +304,53 @@ final class Callbacks extends Peer {
     }
   }
 
+  /** The library repeats this call after an OutOfMemoryError. The listener hears of it once. */
   void active(long epoch) throws VarveException {
-    session.watch.ofListener.begin();
-    try {
-      if (listener != null) {
-        listener.onActive(replica, new Leadership(session, epoch));
+    if (listener != null && failedActive == null) {
+      Leadership leadership = new Leadership(session, epoch);
+      session.watch.ofListener.begin();
+      try {
+        listener.onActive(replica, leadership);
+      } catch (Throwable thrown) {
+        failedActive = thrown;
+      } finally {
+        session.watch.ofListener.end();
+        Thread.interrupted();
       }
-    } catch (Throwable thrown) {
-      if (!session.isClosing()) {
-        Session.LOG.error("onActive() has thrown, so this replica resigns", thrown);
-        replica.resign("onActive() has thrown " + thrown);
-      }
-    } finally {
-      session.watch.ofListener.end();
-      Thread.interrupted();
+    }
+    if (failedActive != null && !session.isClosing()) {
+      Session.LOG.error("onActive() has thrown, so this replica resigns", failedActive);
+      replica.resign("onActive() has thrown " + failedActive);
     }
   }
 
+  /** As active(). */
   void standby(byte[] why) {
+    failedActive = null;
+    if (listener == null) {
+      return;
+    }
+    VarveException error = session.withCause(new VarveException(why));
     session.watch.ofListener.begin();
     try {
-      if (listener != null) {
-        listener.onStandby(session.withCause(new VarveException(why)));
-      }
+      listener.onStandby(error);
     } catch (Throwable thrown) {
-      Session.LOG.error("onStandby() has thrown", thrown);
+      try {
+        Session.LOG.error("onStandby() has thrown", thrown);
+      } catch (OutOfMemoryError full) {
+        // A repeated call would tell the listener twice.
+      }
     } finally {
       session.watch.ofListener.end();
       Thread.interrupted();
     }
   }
 
-  /** Before each call that reads or changes the state. */
+  /** Before each call that reads or changes the state. It repeats a reset that lacked memory. */
   private void enter(int inForce) {
+    if (failedReset != null && lackOfMemoryIn(failedReset) != null) {
+      tryReset(inForce);
+    }
     if (failedReset != null) {
       throw new IllegalStateException(
           "reset() has failed, so restart the replica and skip nothing", failedReset);
@@ -324,9 +360,24 @@ final class Callbacks extends Peer {
     }
   }
 
+  private void beginChange(int inForce) {
+    changes++;
+    try {
+      enter(inForce);
+    } finally {
+      hasBegunChange = true; // also after an exception, because useVersion() is the program's code
+    }
+  }
+
+  private void endChange() {
+    hasBegunChange = false;
+    if (maps != null) {
+      maps.hasBegunChange = false;
+    }
+  }
+
   private void failed(String method, byte[] input, Throwable thrown) {
-    hasUndone = maps != null && maps.takeHasUndone();
-    if (hasUndone) {
+    if (hasUndone() != null) {
       session.undone = thrown;
       session.refusals.keep(Throwables.idOf(false, input), method, thrown);
     } else {
@@ -359,13 +410,14 @@ final class Callbacks extends Peer {
    * each reader tries again, as long as the state is the same.
    */
   final class FailedView implements View {
-    private final long changesThen = changes;
+    private final long changesThen;
     private final int inForce;
     private Throwable thrown;
     private volatile View made;
 
-    private FailedView(int inForce, Throwable thrown) {
+    private FailedView(int inForce, long changesThen, Throwable thrown) {
       this.inForce = inForce;
+      this.changesThen = changesThen;
       this.thrown = thrown;
     }
 

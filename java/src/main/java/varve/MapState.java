@@ -51,6 +51,7 @@ public abstract class MapState implements StateMachine {
 
   final UndoLog undoLog = new UndoLog();
   final List<Timers> timerSets = new ArrayList<>();
+  boolean hasBegunChange; // a transaction has begun, and was not undone; Callbacks clears it too
   private final Map<String, StoredMap<?>> maps = new TreeMap<>();
   private final ThreadLocal<Frozen> queried = new ThreadLocal<>();
   private final ThreadLocal<View> ofLibrary = new ThreadLocal<>(); // whose query it runs here
@@ -58,7 +59,6 @@ public abstract class MapState implements StateMachine {
   private volatile int version;
   private Thread caller; // of the method that runs; no other thread can find itself here
   private boolean isRebuilding;
-  private boolean hasUndone;
 
   /** Declare the maps as fields of your class. */
   protected MapState() {}
@@ -200,7 +200,7 @@ public abstract class MapState implements StateMachine {
               Objects.requireNonNull(
                   apply(txid, Bytes.of(transaction)), "apply() has returned null"));
     } catch (Rollback rollback) {
-      if (!takeHasUndone()) {
+      if (hasBegunChange) {
         throw rollback;
       }
       if (!timerSets.isEmpty() && hasReplica()) {
@@ -424,13 +424,6 @@ public abstract class MapState implements StateMachine {
     return isRebuilding;
   }
 
-  /** Whether the exception of the last apply() or upgrade() has left the state as it was. */
-  boolean takeHasUndone() {
-    boolean result = hasUndone;
-    hasUndone = false;
-    return result;
-  }
-
   private boolean isTaken(String name) {
     return maps.containsKey(name)
         || timerSets.stream().anyMatch(set -> name.equals(set.name + TIMERS_SUFFIX));
@@ -443,18 +436,17 @@ public abstract class MapState implements StateMachine {
   }
 
   private <T> T transact(Callable<T> method) {
-    hasUndone = false;
     undoLog.begin();
+    hasBegunChange = true;
     try {
-      return call(false, method);
-    } catch (OutOfMemoryError lack) {
-      throw lack; // it is no fault of the transaction
+      T result = call(false, method);
+      undoLog.checkIsWhole();
+      return result;
     } catch (Throwable thrown) {
       maps.values().forEach(StoredMap::dropLoans);
-      if (undoLog.undo()) {
-        finishLoad();
-        hasUndone = true;
-      }
+      undoLog.undo();
+      finishLoad();
+      hasBegunChange = false;
       throw thrown;
     } finally {
       undoLog.end();

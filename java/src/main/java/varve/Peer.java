@@ -4,14 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** What the native threads of a replica or a client call: see java/native/java_call.h. */
 class Peer {
+  private static final int FRAMES_MAX = 6;
+
   private final ClassLoader loader = Thread.currentThread().getContextClassLoader();
   private final Path nativeDirectory;
 
   Peer(Path nativeDirectory) {
     this.nativeDirectory = nativeDirectory;
+    Initializers.run();
   }
 
   final void adoptThread() {
@@ -34,11 +39,27 @@ class Peer {
 
   /** One line for the text of an error. */
   final byte[] describe(Throwable thrown) {
-    String advice =
-        lackOfMemoryIn(thrown) != null
-            ? " (out of memory: restart with a larger heap, and skip nothing)"
-            : "";
-    return (thrown.toString().replaceAll("\\R", " ") + advice).getBytes(UTF_8);
+    return thrown.toString().replaceAll("\\R", " ").getBytes(UTF_8);
+  }
+
+  /** The top frames of the stack, in one line for the log. */
+  final byte[] placeOf(Throwable thrown) {
+    List<String> frames = new ArrayList<>();
+    for (StackTraceElement frame : thrown.getStackTrace()) {
+      // The JDK's frames would leave no room for those of the program.
+      if (frames.isEmpty() || !frame.getClassName().startsWith("java.")) {
+        frames.add("at " + frame);
+      }
+      if (frames.size() == FRAMES_MAX) {
+        break;
+      }
+    }
+    // The JVM drops the stack of its own exception if that is frequent, or if the heap is full.
+    String line =
+        frames.isEmpty()
+            ? "without a stack: see the first such exception in this log"
+            : String.join(", ", frames);
+    return line.getBytes(UTF_8);
   }
 
   final void loadBackEnd(byte[] name) throws IOException {

@@ -5,6 +5,7 @@ final class Pending extends Awaited<Answer> {
   private final Session session;
   private final long id; // see Throwables
   volatile long number; // of a transaction that has its place in the line; else 0
+  volatile Pending next; // in that line
   private volatile boolean failed;
 
   Pending(Session session, long id) {
@@ -12,7 +13,7 @@ final class Pending extends Awaited<Answer> {
     this.id = id;
   }
 
-  /** Takes an Answer or a VarveException. */
+  /** Takes an Answer or a VarveException. It may be repeated after an OutOfMemoryError. */
   void finish(Object result) {
     session.watch.ofFutures.begin();
     try {
@@ -49,7 +50,7 @@ final class Pending extends Awaited<Answer> {
   private VarveException withCause(VarveException error) {
     boolean isRefused = error.errorCode() == ErrorCode.REFUSED;
     Throwable refusal = isRefused ? session.refusals.thrownAt(id) : null;
-    if (refusal != null) {
+    if (refusal != null && error.getCause() == null) {
       error.initCause(refusal);
     }
     return session.withCause(error);

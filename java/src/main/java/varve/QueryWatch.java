@@ -30,7 +30,11 @@ public final class QueryWatch implements AutoCloseable {
     try {
       listener.accept(error == null ? (Answer) result : null, error);
     } catch (Throwable thrown) {
-      Session.LOG.error("The listener of a watch has thrown", thrown);
+      try {
+        Session.LOG.error("The listener of a watch has thrown", thrown);
+      } catch (OutOfMemoryError full) {
+        // A repeated call would tell the listener twice.
+      }
     } finally {
       session.watch.ofFutures.end();
     }

@@ -27,7 +27,7 @@ public final class Reply {
 
   /** A reply that shares the array. */
   public static Reply of(long code, byte[] data) {
-    return code == 0 && data.length == 0 ? OK : new Reply(code, data);
+    return data.length == 0 && code == 0 ? OK : new Reply(code, data);
   }
 
   /** A reply with a text in UTF-8. */

@@ -92,9 +92,7 @@ final class StoredMap<V> {
   void clear() {
     StoredMap<V> before = frozenCopy();
     long checksumBefore = checksum;
-    state.undoLog.beginChange();
-    forget();
-    state.undoLog.endChange(
+    state.undoLog.beforeChange(
         () -> {
           for (int i = 0; i < trees.size(); i++) {
             trees.get(i).restore(before.trees.get(i));
@@ -102,6 +100,12 @@ final class StoredMap<V> {
           checksum = checksumBefore;
           changes++;
         });
+    try {
+      forget();
+    } catch (Error interruption) {
+      state.undoLog.interruption = interruption;
+      throw interruption;
+    }
   }
 
   void checkMayChange() {
@@ -153,7 +157,9 @@ final class StoredMap<V> {
   void load(MapRecord record) {
     check(record.key.clone(), record.value.clone());
     byte[][] places = placesOf(record.key, record.value);
-    if (set(record.key, record.value, NO_PLACES, places) != null) {
+    byte[] before = trees.get(PRIMARY).set(record.key, record.value);
+    follow(record.key, before, record.value, NO_PLACES, places);
+    if (before != null) {
       throw new IllegalArgumentException(
           "the image has the key \"" + decode(keys, record.key) + "\" of \"" + name + "\" twice");
     }
@@ -245,10 +251,17 @@ final class StoredMap<V> {
   private byte[] store(byte[] key, byte[] value) {
     byte[][] from = indexKeys.isEmpty() ? NO_PLACES : placesOf(key, trees.get(PRIMARY).get(key));
     byte[][] to = placesOf(key, value);
-    state.undoLog.beginChange();
-    byte[] before = set(key, value, from, to);
-    state.undoLog.endChange(() -> set(key, before, to, from));
-    return before;
+    Replaced replaced = new Replaced(key, from, to);
+    state.undoLog.beforeChange(replaced);
+    replaced.value = trees.get(PRIMARY).set(key, value);
+    replaced.isReplaced = true;
+    try {
+      follow(key, replaced.value, value, from, to);
+    } catch (Error interruption) {
+      state.undoLog.interruption = interruption;
+      throw interruption;
+    }
+    return replaced.value;
   }
 
   /** The entry's key in each index, or null where that index lacks the entry. */
@@ -265,7 +278,15 @@ final class StoredMap<V> {
     return places;
   }
 
-  private byte[] set(byte[] key, byte[] value, byte[][] from, byte[][] to) {
+  /** Lets the indexes and the checksum follow a change of the primary tree. */
+  private void follow(byte[] key, byte[] before, byte[] value, byte[][] from, byte[][] to) {
+    moveInIndexes(value, from, to);
+    long ofKey = (long) Bytes.crcOf(key) << 32;
+    checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);
+    changes++;
+  }
+
+  private void moveInIndexes(byte[] value, byte[][] from, byte[][] to) {
     for (int i = 0; i < from.length; i++) {
       if (from[i] != null && (to == NO_PLACES || !Arrays.equals(from[i], to[i]))) {
         trees.get(i + 1).set(from[i], null);
@@ -276,11 +297,6 @@ final class StoredMap<V> {
         trees.get(i + 1).set(to[i], value);
       }
     }
-    byte[] before = trees.get(PRIMARY).set(key, value);
-    long ofKey = (long) Bytes.crcOf(key) << 32;
-    checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);
-    changes++;
-    return before;
   }
 
   /** Mixes the two CRCs. Otherwise the sum would not notice that two keys swap their values. */
@@ -293,5 +309,31 @@ final class StoredMap<V> {
       mixed = (mixed ^ mixed >>> 32) * 0x9e3779b97f4a7c15L;
     }
     return mixed;
+  }
+
+  /** The step that undoes one store(), however far that has come. */
+  private final class Replaced implements Runnable {
+    private final byte[] key;
+    private final byte[][] from;
+    private final byte[][] to;
+    private final long checksumBefore = checksum;
+    byte[] value; // null: the map lacked the key
+    boolean isReplaced; // false: no tree has changed
+
+    Replaced(byte[] key, byte[][] from, byte[][] to) {
+      this.key = key;
+      this.from = from;
+      this.to = to;
+    }
+
+    @Override
+    public void run() {
+      if (isReplaced) {
+        trees.get(PRIMARY).set(key, value);
+        moveInIndexes(value, to, from);
+        checksum = checksumBefore;
+        changes++;
+      }
+    }
   }
 }

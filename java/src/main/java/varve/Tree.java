@@ -111,7 +111,10 @@ final class Tree<K, V> {
         : new Walk<>(low, range.high, false, make);
   }
 
-  /** The value null removes the key. Returns the value before, or null. */
+  /**
+   * The value null removes the key. Returns the value before, or null. After a full heap or a full
+   * stack the tree is unchanged: no call and no allocation follows a change in place.
+   */
   @SuppressWarnings("unchecked")
   V set(K key, V value) {
     replaced = null;
@@ -139,7 +142,8 @@ final class Tree<K, V> {
   private Node set(Node node, K key, V value) {
     if (!node.isLeaf) {
       int at = node.childFor(key);
-      return withChild(node, at, set(node.child(at), key, value));
+      Node child = set(node.child(at), key, value);
+      return child == node.slots[at] ? node : withChild(node, at, child);
     }
     int at = node.keys.find(key);
     if (at < 0) {
@@ -150,9 +154,7 @@ final class Tree<K, V> {
   }
 
   private Node withChild(Node node, int at, Node child) {
-    if (child == node.child(at)) {
-      return node;
-    } else if (child.keys == node.child(at).keys) {
+    if (child.keys == node.child(at).keys) {
       return withSlot(node, at, child);
     } else if (child.slots.length < SLOTS_MIN) {
       return at == 0

@@ -3,36 +3,41 @@ package varve;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The steps that lead the maps of a MapState back to the beginning of the transaction. */
+/**
+ * The steps that lead the maps of a MapState back to the beginning of the transaction. A full heap
+ * or a full stack can interrupt a change anywhere. So each step is noted before its change, and
+ * undoes any part of that change.
+ */
 final class UndoLog {
   private List<Runnable> steps; // null: no transaction runs
-  private boolean isTorn; // a StackOverflowError can interrupt the change of a tree
+
+  /** What has left a change half done. It has no setter, because the stack may be full. */
+  Error interruption;
 
   void begin() {
     steps = new ArrayList<>();
-    isTorn = false;
+    interruption = null;
   }
 
-  void beginChange() {
-    if (steps != null && isTorn) {
-      throw new IllegalStateException("an error has interrupted the last change of a map");
-    }
-    isTorn = true;
-  }
-
-  void endChange(Runnable step) {
+  void beforeChange(Runnable step) {
     if (steps != null) {
+      checkIsWhole();
       steps.add(step);
     }
-    isTorn = false;
   }
 
-  /** False: a tree is half changed, and only a load mends that. */
-  boolean undo() {
-    for (int i = steps.size() - 1; i >= 0 && !isTorn; i--) {
-      steps.get(i).run();
+  /** The transaction fails after an interruption, even if the program has caught that error. */
+  void checkIsWhole() {
+    if (interruption != null) {
+      throw interruption;
     }
-    return !isTorn;
+  }
+
+  /** Each step is dropped at once, so that the next one finds room in a full heap. */
+  void undo() {
+    while (!steps.isEmpty()) {
+      steps.removeLast().run();
+    }
   }
 
   void end() {

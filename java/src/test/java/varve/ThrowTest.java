@@ -6,6 +6,7 @@ import static org.junit.Assert.assertThrows;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.Test;
 
@@ -76,7 +77,7 @@ public class ThrowTest extends World {
     expect("StackOverflowError", failureOfApply(new Notes().on("apply a", () -> deeper(0))));
     Notes greedy = new Notes().on("apply a", () -> ByteBuffer.allocate(Integer.MAX_VALUE - 9));
     String lack = failureOfApply(greedy);
-    expect("larger heap, and skip nothing", lack);
+    expect("java.lang.OutOfMemoryError", lack);
     expect("out of memory at transaction", lack);
     Notes silent =
         new Notes() {
@@ -178,6 +179,48 @@ public class ThrowTest extends World {
     writeAnImage();
     assertSame(bug, assertThrows(VarveException.class, () -> start(notes)).getCause());
     assertEquals("a,b", read(start(new Notes())));
+  }
+
+  @Test
+  public void aResetThatLackedMemoryIsRepeated() throws Exception {
+    Notes notes = new Notes();
+    notes.on(
+        "reset",
+        () -> {
+          notes.mend();
+          throw new OutOfMemoryError();
+        });
+    notes.notes.add("of the old state");
+    Replica replica = start(notes);
+    write(replica, "a");
+    assertEquals("a", read(replica));
+  }
+
+  @Test
+  public void aLoadThatLacksMemoryForItsChecksumPassesOverNoImage() throws Exception {
+    AtomicBoolean isFull = new AtomicBoolean();
+    class Summed extends Notes {
+      @Override
+      public long checksum() {
+        if (isFull.get()) {
+          throw new OutOfMemoryError();
+        }
+        return notes.size();
+      }
+    }
+    Replica replica = start(new Summed());
+    write(replica, "a");
+    replica.checkpoint();
+    replica.close();
+    isFull.set(true);
+    expect(
+        ErrorCode.REFUSED,
+        "has not given the checksums",
+        assertThrows(VarveException.class, () -> start(new Summed())));
+    isFull.set(false);
+    Notes again = new Summed();
+    assertEquals("a", read(start(again)));
+    assertEquals(1, again.loaded);
   }
 
   @Test

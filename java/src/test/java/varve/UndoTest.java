@@ -2,14 +2,18 @@ package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertFalse;
 import static org.junit.Assert.assertThrows;
 import static org.junit.Assert.assertTrue;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.stream.LongStream;
 import org.junit.Test;
 
 /** A transaction of a MapState is all or nothing. */
@@ -32,6 +36,8 @@ public class UndoTest extends World {
           throw new IllegalStateException("a bug");
         case "recursion":
           return Reply.of(depth());
+        case "absurd":
+          return Reply.of(0, new byte[Integer.MAX_VALUE]);
         case "null":
           return null;
         default:
@@ -78,6 +84,77 @@ public class UndoTest extends World {
     assertEquals(3, replica.status().skipped());
     replica.close();
     assertEquals("2 {0=x, 1=y}", read(start(new Bank())));
+  }
+
+  @Test
+  public void anAbsurdSizeIsUndone() {
+    Bank bank = new Bank();
+    bank.apply(1, ByteBuffer.wrap(bytes("x")));
+    assertThrows(OutOfMemoryError.class, () -> bank.apply(2, ByteBuffer.wrap(bytes("absurd"))));
+    assertFalse(bank.hasBegunChange);
+    assertEquals(Map.of(0L, "x"), bank.history);
+    assertEquals(1, bank.count);
+  }
+
+  /** Each level of its recursion changes a map, so the stack overflows within a change. */
+  private static final class Chain extends MapState {
+    final StateMap<Long, Long> links = map("links", Codec.LONG, Codec.LONG);
+    final Map<CompoundKey<Long, Long>, Long> byValue = index(links, Codec.LONG, value -> -value);
+    final Map<CompoundKey<Long, Long>, Long> byRest = index(links, Codec.LONG, value -> value % 7);
+    transient boolean catches;
+
+    @Override
+    protected Reply apply(long txid, byte[] transaction) {
+      if (txid == 0) {
+        LongStream.range(0, 300).forEach(key -> links.put(3 * key, key));
+        return Reply.OK;
+      }
+      try {
+        return Reply.of(descend(txid));
+      } catch (StackOverflowError overflow) {
+        if (!catches) {
+          throw overflow;
+        }
+        return Reply.OK;
+      }
+    }
+
+    private long descend(long level) {
+      if (level % 3 == 0) {
+        links.remove(level * 31 % 1000);
+      } else {
+        links.put(level * 31 % 1000, level);
+      }
+      return descend(level + 1) + 1;
+    }
+
+    List<Object> content() {
+      return List.of(checksum(), links.size(), byValue.size(), "" + links + byValue + byRest);
+    }
+  }
+
+  @Test
+  public void aStackOverflowWithinAChangeOfAMapIsUndone() throws Exception {
+    Chain chain = new Chain();
+    chain.apply(0, ByteBuffer.allocate(0));
+    List<Object> before = chain.content();
+    for (long txid = 1; txid <= 80; txid++) {
+      long first = txid;
+      chain.catches = txid > 60;
+      FutureTask<Reply> task = new FutureTask<>(() -> chain.apply(first, ByteBuffer.allocate(0)));
+      new Thread(null, task, "small stack", (200 << 10) + txid * 4096 % (64 << 10)).start();
+      try {
+        task.get();
+        assertTrue(chain.catches);
+        assertEquals(chain.links.size(), chain.byValue.size());
+        assertEquals(chain.links.size(), chain.byRest.size());
+        before = chain.content();
+      } catch (ExecutionException failed) {
+        assertEquals(StackOverflowError.class, failed.getCause().getClass());
+        assertFalse(chain.hasBegunChange);
+        assertEquals(before, chain.content());
+      }
+    }
   }
 
   @Test
