@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "library/state/apply_scope.h"
 #include "library/state/live_state.h"
+#include "library/state/throw_place.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -159,7 +160,8 @@ void LiveState::confirm_own_skips(TxId last_record) {
 void LiveState::count_own_skip(const Skip& skip) {
   own_skips_ = {own_skips_.count + 1, skip.txid, skip.reason};
   skipped_at_ = seams_->clock.now();
-  seams_->log(LogLevel::kError, refusal_of_skipped(skip.txid, skip.reason).text());
+  seams_->log(LogLevel::kError, refusal_of_skipped(skip.txid, skip.reason).text() + "; " +
+                                    where_thrown(machine_, skip.txid));
 }
 
 std::optional<std::string> LiveState::warning_of_skips() const {

@@ -26,8 +26,9 @@ TEST(LackOfMemory, in_apply_advises_no_skip) {
     throw std::bad_alloc();
   } catch (...) {
     EXPECT_EQ(error_of(failure_of_apply(TxId{7}), LedgerMachine()).text(),
-              "out of memory at transaction 7 (std::bad_alloc); nothing is lost: restart this "
-              "process with more memory");
+              "out of memory at transaction 7 (std::bad_alloc); nothing is lost, and a replica "
+              "tries again; if the failure stays, give the process more memory "
+              "(docs/operating/failures.md)");
   }
 }
 
