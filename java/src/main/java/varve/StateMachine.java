@@ -21,8 +21,8 @@ public interface StateMachine {
    * commits and the heartbeats.
    *
    * <p>When the state cannot take the transaction, say so in the reply. An exception is a bug. It
-   * stops each replica at this transaction, until the program is mended or {@code varve ha skip}
-   * names the transaction.
+   * ends the leader's term, because Varve cannot undo the transaction. The next leader of the same
+   * build loads its state anew, and skips the transaction.
    */
   Reply apply(long txid, ByteBuffer transaction);
 
