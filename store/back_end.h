@@ -9,7 +9,10 @@
 
 namespace varve {
 
-using BackEndOpener = Result<std::shared_ptr<Store>> (*)(const StoreAddress&);
+// True if nobody waits any more for the call to a store that this thread runs.
+using AbandonedCheck = bool (*)();
+
+using BackEndOpener = Result<std::shared_ptr<Store>> (*)(const StoreAddress&, AbandonedCheck);
 
 // The only name that a module exports.
 extern "C" [[gnu::visibility("default")]] const BackEndOpener varve_store_opener;

@@ -41,13 +41,6 @@ std::uint32_t handshakes_that_fit() {
   return static_cast<std::uint32_t>(std::clamp<rlim_t>(eighth_of_descriptors(0) / 3, 64, 4096));
 }
 
-std::uint32_t store_calls_that_fit() {
-  constexpr rlim_t kCallsMax = 256;
-  constexpr rlim_t kOfCall = 3;  // a connection, and the pair of sockets that wakes libcurl
-  const rlim_t room = eighth_of_descriptors(kOfCall * kCallsMax) / kOfCall;
-  return static_cast<std::uint32_t>(std::clamp<rlim_t>(room, 32, kCallsMax));
-}
-
 void allow_more_descriptors(std::uint32_t count) {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;

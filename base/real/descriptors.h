@@ -2,8 +2,7 @@
 //
 // The first 1,024 are for files and for the program. Of the rest, clients may take six eighths, the
 // connections of an embedded node one eighth, and the handshakes of three listeners one eighth. A
-// replica's two ports share the clients' part by need. The calls to each store may take a further
-// eighth.
+// replica's two ports share the clients' part by need.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +19,6 @@ enum class DescriptorShare : std::uint8_t { kEmbeddedNode = 1, kMainListener = 6
 std::uint32_t connections_that_fit(std::uint32_t wanted, DescriptorShare share, const LogSink& log);
 // How many connections of one listener may wait for the end of their handshake: 64 to 4,096.
 std::uint32_t handshakes_that_fit();
-// How many calls to one store may be in progress: 32 to 256. It first raises the soft limit.
-std::uint32_t store_calls_that_fit();
 // Raises the soft limit by `count`, as far as the hard limit permits.
 void allow_more_descriptors(std::uint32_t count);
 

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <mutex>
 
-#include "base/real/descriptors.h"
 #include "base/real/thread_pool.h"
 #include "base/result.h"
 #include "base/signal.h"
@@ -14,6 +14,13 @@
 
 namespace varve {
 namespace {
+
+// The calls that a store still answers must not queue behind those to a frozen server. A call over
+// HTTP has three file descriptors.
+constexpr unsigned kStoreCallsMax = 64;
+
+// Null while this thread runs no call to a store.
+thread_local const std::atomic<bool>* call_is_abandoned = nullptr;
 
 // Takes the news of a watch to the loop. A store may keep its watches for longer than the loop
 // runs.
@@ -28,9 +35,7 @@ class ThreadedStore final : public AsyncStore {
   ThreadedStore(LoopMailbox& mailbox, Clock& clock, std::string address)
       : clock_(clock),
         address_(std::move(address)),
-        // A call to a frozen server keeps its thread for minutes, although its caller has given up.
-        // The calls that the store still answers must not queue behind such calls.
-        pool_(mailbox, {.name = "varve-store-", .threads_max = store_calls_that_fit()}) {
+        pool_(mailbox, {.name = "varve-store-", .threads_max = kStoreCallsMax}) {
     bell_->mailbox = &mailbox;
     bell_->signal = &woken_;
   }
@@ -138,9 +143,14 @@ class ThreadedStore final : public AsyncStore {
  private:
   template <typename Call>
   kj::Promise<std::invoke_result_t<Call>> run(Call call) {
-    return run_on(
-        pool_, [this, call = std::move(call)] { return exception_as_error(address_, call); },
-        /*may_be_left=*/true);
+    const auto is_abandoned = std::make_shared<std::atomic<bool>>(false);
+    auto on_thread = [this, call = std::move(call), is_abandoned] {
+      call_is_abandoned = is_abandoned.get();
+      KJ_DEFER(call_is_abandoned = nullptr);
+      return exception_as_error(address_, call);
+    };
+    return run_on(pool_, std::move(on_thread), /*may_be_left=*/true)
+        .attach(kj::defer([is_abandoned] { *is_abandoned = true; }));
   }
 
   Clock& clock_;
@@ -178,6 +188,10 @@ class RealStores final : public Stores {
 };
 
 }  // namespace
+
+bool store_call_is_abandoned() {
+  return call_is_abandoned != nullptr && *call_is_abandoned;
+}
 
 kj::Own<Stores> real_stores(LoopMailbox& mailbox, Clock& clock, StoreOpener own) {
   return kj::heap<RealStores>(mailbox, clock, std::move(own));

@@ -30,6 +30,9 @@ auto exception_as_error(const std::string& address, const Call& call) -> decltyp
   }
 }
 
+// True if this thread runs a call to a store, and the caller has dropped the call's promise.
+bool store_call_is_abandoned();
+
 // `own` may be empty.
 kj::Own<Stores> real_stores(LoopMailbox& mailbox, Clock& clock, StoreOpener own);
 

@@ -42,7 +42,8 @@ class PipedLine final : public hadoop::StoreLine {
   std::ifstream answers_;
 };
 
-Result<std::shared_ptr<Store>> open_piped_store(const StoreAddress& address) {
+Result<std::shared_ptr<Store>> open_piped_store(const StoreAddress& address,
+                                                AbandonedCheck /*is_abandoned*/) {
   static const auto line = std::make_shared<PipedLine>(environment_or("VARVE_JAR_PIPES"));
   return hadoop::open_java_store(line, address);
 }

@@ -85,8 +85,9 @@ class HdfsStore final : public Store {
  public:
   using Names = std::vector<std::string>;
 
-  HdfsStore(StoreAddress address, const std::vector<NameNodeAddress>& nodes)
-      : address_(std::move(address)) {
+  HdfsStore(StoreAddress address, const std::vector<NameNodeAddress>& nodes,
+            AbandonedCheck is_abandoned)
+      : address_(std::move(address)), http_("", ask_name_service, is_abandoned) {
     for (const NameNodeAddress& node : nodes) {
       nodes_.push_back(std::make_unique<NameNodeClient>(http_, node, address_.open));
       if (!node.warning.empty())
@@ -330,6 +331,8 @@ class HdfsStore final : public Store {
       Stage stage = twin_writes_.await(twins, waits ? kTwinPatience : std::chrono::seconds(0));
       if (stage == Stage::kRenaming) stage = twin_writes_.await(twins, kTwinPatience);
       if (stage == Stage::kDecided) return false;
+      if (waits && http_.is_abandoned())
+        return fail(Cause::kDataNode, ErrorCode::kIo, "nobody waits for this write any more");
       if (waits) continue;
       if (failure) return tl::unexpected(*failure);
       if (follows_a_stalled_overwrite(node, path)) {
@@ -420,7 +423,8 @@ class HdfsStore final : public Store {
 
 }  // namespace
 
-Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address) {
+Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address,
+                                               AbandonedCheck is_abandoned) {
   ASSIGN_OR_RETURN(const std::vector<NameNodeAddress> nodes, find_name_nodes(address));
   for (const NameNodeAddress& node : nodes) {
     if (!node.tls && !address.open && !is_loopback_url("http://" + node.web))
@@ -428,7 +432,7 @@ Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address) {
           ErrorCode::kInvalidArgument,
           "over http:// others can read the objects; add tls=yes or open=yes to the address");
   }
-  return std::make_shared<HdfsStore>(address, nodes);
+  return std::make_shared<HdfsStore>(address, nodes, is_abandoned);
 }
 
 }  // namespace varve

@@ -30,6 +30,9 @@ constexpr long kRequestSeconds = 600;
 constexpr long kKeepAliveIdleSeconds = 5;
 constexpr long kKeepAliveIntervalSeconds = 2;
 constexpr int kPollMs = 100;
+// Each request of an abandoned call gets this long. So a sound server keeps its connection, and the
+// call can still remove its drafts.
+constexpr std::chrono::seconds kAbandonedRequestMax{1};
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;
 
 using CurlList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
@@ -136,10 +139,12 @@ Error error_of_curl(CURL* curl, CURLcode code, std::string_view details) {
   return {sent == 0 ? ErrorCode::kBusy : ErrorCode::kIo, "the server does not answer: " + text};
 }
 
-Result<std::shared_ptr<Store>> open_http_store(const StoreAddress& address) {
+Result<std::shared_ptr<Store>> open_http_store(const StoreAddress& address,
+                                               AbandonedCheck is_abandoned) {
   static const CURLcode started = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (started != CURLE_OK) return fail(ErrorCode::kIo, curl_easy_strerror(started));
-  return address.scheme == "s3" ? open_s3_store(address) : open_hdfs_store(address);
+  return address.scheme == "s3" ? open_s3_store(address, is_abandoned)
+                                : open_hdfs_store(address, is_abandoned);
 }
 
 }  // namespace
@@ -215,8 +220,10 @@ struct CurlClient::Exchange {
   std::string address;  // under mutex
 };
 
-CurlClient::CurlClient(const std::string& authorities, NameService names)
+CurlClient::CurlClient(const std::string& authorities, NameService names,
+                       AbandonedCheck is_abandoned)
     : authorities_(authorities.empty() ? environment_or("SSL_CERT_FILE") : authorities),
+      is_abandoned_(is_abandoned),
       hosts_(std::move(names)) {}
 
 CurlClient::Connections CurlClient::take_connections() {
@@ -258,12 +265,15 @@ int CurlClient::perform(void* curl, Connections& connections, Exchange& exchange
   std::unique_lock lock(mutex_);
   const auto place = under_way_.insert(under_way_.begin(), &exchange);
   lock.unlock();
+  const auto gives_up = [&, began = std::chrono::steady_clock::now()] {
+    if (exchange.request.gives_up) return exchange.request.gives_up();
+    return is_abandoned() && std::chrono::steady_clock::now() - began >= kAbandonedRequestMax;
+  };
   CURLM* pool = connections.pool.get();
   CURLMcode state = curl_multi_add_handle(pool, curl);
   for (int running = 1; state == CURLM_OK;) {
     state = curl_multi_perform(pool, &running);
-    if (running == 0 || cancelled_ || (exchange.request.gives_up && exchange.request.gives_up()))
-      break;
+    if (running == 0 || cancelled_ || gives_up()) break;
     if (state == CURLM_OK) state = curl_multi_poll(pool, nullptr, 0, kPollMs, nullptr);
   }
   int more = 0;

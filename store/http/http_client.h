@@ -60,7 +60,8 @@ struct HttpRequest {
   std::chrono::seconds silence_max{60};
   // Gets each status of the server, such as a 100, when it comes. False ends the request.
   std::function<bool(long status)> takes_status;
-  std::function<bool()> gives_up;  // asked ten times a second
+  // Is asked ten times a second. Empty: the request ends when its call is abandoned.
+  std::function<bool()> gives_up;
 };
 
 struct HttpAnswer {
@@ -78,11 +79,14 @@ struct HttpAnswer {
 class CurlClient {
  public:
   // `authorities` is a file of certificates; empty: SSL_CERT_FILE, or the system's.
-  explicit CurlClient(const std::string& authorities = "", NameService names = ask_name_service);
+  explicit CurlClient(const std::string& authorities = "", NameService names = ask_name_service,
+                      AbandonedCheck is_abandoned = nullptr);
 
   Result<HttpAnswer> send(const HttpRequest& request);
   // Ends all requests within a tenth of a second, also later ones.
   void cancel() { cancelled_ = true; }
+  // Nobody waits any more for the call that this thread runs.
+  bool is_abandoned() const { return is_abandoned_ != nullptr && is_abandoned_(); }
   // Later requests get new connections. They try last the addresses at which requests wait now.
   void reroute();
   std::vector<std::string> addresses_of(const std::string& host) {
@@ -106,6 +110,7 @@ class CurlClient {
   int perform(void* curl, Connections& connections, Exchange& exchange);
 
   const std::string authorities_;
+  const AbandonedCheck is_abandoned_;
   HostAddresses hosts_;
   std::atomic<bool> cancelled_{false};
   std::atomic<std::uint64_t> broken_{0};
@@ -130,7 +135,9 @@ std::string printable_line(std::string_view text);
 // 32 random hexadecimal digits.
 std::string random_object_name();
 
-Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address);
-Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address);
+Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address,
+                                             AbandonedCheck is_abandoned = nullptr);
+Result<std::shared_ptr<Store>> open_hdfs_store(const StoreAddress& address,
+                                               AbandonedCheck is_abandoned = nullptr);
 
 }  // namespace varve

@@ -200,12 +200,12 @@ Error error_of_s3(const HttpAnswer& answer) {
 
 class S3Store final : public Store {
  public:
-  S3Store(StoreAddress address, std::string region, AwsKeys keys)
+  S3Store(StoreAddress address, std::string region, AwsKeys keys, AbandonedCheck is_abandoned)
       : address_(std::move(address)),
         region_(std::move(region)),
         origin_(address_.endpoint),
         bucket_path_("/" + address_.hosts.front()),
-        http_(find_aws_authorities()),
+        http_(find_aws_authorities(), ask_name_service, is_abandoned),
         is_private_(address_.open),
         keys_(std::move(keys)) {
     if (!origin_.empty()) return;
@@ -443,7 +443,8 @@ class S3Store final : public Store {
 
 }  // namespace
 
-Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address) {
+Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address,
+                                             AbandonedCheck is_abandoned) {
   if (address.endpoint.starts_with("http:") && !address.open &&
       !is_loopback_url(address.endpoint)) {
     return fail(ErrorCode::kInvalidArgument,
@@ -452,7 +453,7 @@ Result<std::shared_ptr<Store>> open_s3_store(const StoreAddress& address) {
   }
   ASSIGN_OR_RETURN(std::string region, find_aws_region());
   ASSIGN_OR_RETURN(AwsKeys keys, find_aws_keys());
-  return std::make_shared<S3Store>(address, std::move(region), std::move(keys));
+  return std::make_shared<S3Store>(address, std::move(region), std::move(keys), is_abandoned);
 }
 
 }  // namespace varve

@@ -69,7 +69,8 @@ Result<std::shared_ptr<Store>> open_builtin_store(const StoreAddress& address) {
                             "docs/operating/stores.md says how to build it",
                             address.scheme, ::dlerror()));
   }
-  Result<std::shared_ptr<Store>> store = (*static_cast<const BackEndOpener*>(entry))(address);
+  Result<std::shared_ptr<Store>> store =
+      (*static_cast<const BackEndOpener*>(entry))(address, store_call_is_abandoned);
   if (!store) return fail(store.error().within("opening " + to_string(address)));
   return store;
 }

@@ -276,7 +276,9 @@ void warn_of_unchecked_names() {
   });
 }
 
-Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address) {
+// The timeout of a session ends each call within seconds, so no call needs to be cancelled.
+Result<std::shared_ptr<Store>> open_zk_store(const StoreAddress& address,
+                                             AbandonedCheck /*is_abandoned*/) {
   if (!address.tls && !address.open && !ZooKeeperNames(zk_servers_of(address)).are_on_loopback()) {
     return fail(ErrorCode::kInvalidArgument,
                 "without TLS others can read the login and the objects; use a local TLS proxy, as "

@@ -1,13 +1,11 @@
-// What the process may use under its affinity and its limits of addresses and files.
+// What the process may use under its affinity and its limit of addresses.
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <sys/resource.h>
 
-#include <cstdlib>
 #include <thread>
 
 #include "base/real/control_groups.h"
-#include "base/real/descriptors.h"
 
 namespace varve {
 namespace {
@@ -21,19 +19,6 @@ TEST(UsableResources, one_core_of_the_affinity_counts_and_not_those_of_the_machi
     EXPECT_EQ(usable_resources().cores, 1U);
   })
       .join();
-}
-
-// A process cannot raise its hard limit again.
-[[noreturn]] void exit_with_store_calls(rlim_t hard_limit) {
-  const rlimit limit{1024, hard_limit};
-  if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) std::abort();
-  std::_Exit(static_cast<int>(store_calls_that_fit()));
-}
-
-TEST(UsableResources, hung_calls_to_a_store_cannot_take_all_descriptors) {
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
-  EXPECT_EXIT(exit_with_store_calls(1024), ::testing::ExitedWithCode(32), "");
-  EXPECT_EXIT(exit_with_store_calls(4096), ::testing::ExitedWithCode(128), "");
 }
 
 TEST(UsableResources, a_limit_of_addresses_bounds_the_arenas_of_malloc) {

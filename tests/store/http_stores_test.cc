@@ -8,6 +8,8 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/real/real_seams.h"
+#include "base/real/real_stores.h"
 #include "store/http/aws_keys.h"
 #include "store/http/data_nodes.h"
 #include "store/http/hadoop_conf.h"
@@ -276,6 +278,25 @@ TEST_F(ScriptedS3, takes_no_dead_connection_after_a_reroute) {
   EXPECT_EQ(read_beside(running).outcome(), "ok");
   running->cancel();
   EXPECT_THAT(lost.outcome(), is_store_error("io", "does not answer"));
+}
+
+TEST_F(ScriptedS3, an_abandoned_call_to_a_frozen_server_ends_and_a_wanted_call_goes_on) {
+  const auto open = [](const StoreAddress& address) {
+    return open_s3_store(address, store_call_is_abandoned);
+  };
+  RealSeams real({.stores = open});
+  auto running = real.mailbox().run_until(real.seams().stores->open(address_)).value();
+  server_.answer({{.is_held = true}, {.is_held = true}});
+  auto wanted = running->get("t/1", StoreRead::kAny);
+  auto abandoned = running->get("t/2", StoreRead::kAny);
+  server_.await_requests(2);
+  abandoned = nullptr;
+  // A request that ends without an answer counts as a broken connection.
+  for (int i = 0; i < 300 && running->reconnects() == 0; ++i)
+    real.mailbox().run_until(real.seams().clock.after(std::chrono::milliseconds(100)));
+  EXPECT_EQ(running->reconnects(), 1U);
+  server_.release();
+  EXPECT_EQ(outcome_text(real.mailbox().run_until(kj::mv(wanted))), "ok");
 }
 
 TEST_F(ScriptedS3, lets_a_slow_request_run_through_a_reroute_and_then_leaves_its_connection) {
