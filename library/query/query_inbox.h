@@ -10,6 +10,7 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,6 +40,7 @@ struct Query {
   // Runs in place of StateMachine::query().
   std::function<Reply(const StateView&)> own_function{};
   bool is_of_peer = false;  // `done` decides what the peer may see of an error (Q13)
+  std::stop_token abandoned{};  // nobody waits for the answer any more, so the query does not run
 };
 
 // Takes the calls out of the queries.

@@ -104,7 +104,10 @@ struct QueryRunner::Work {
       const std::size_t index = next++;
       if (index >= items.size()) return;
       Item& item = items[index];
-      item.reply = program(view, item.query);
+      if (item.query.abandoned.stop_requested())  // Q20
+        item.reply = fail(ErrorCode::kClosed, "its client has gone");
+      else
+        item.reply = program(view, item.query);
       if (item.reply && item.reply->data.size() > bytes_max)
         item.reply = fail(ErrorCode::kTooLarge,
                           fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",

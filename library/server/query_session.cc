@@ -29,6 +29,7 @@ tl::unexpected<Error> not_read() {
 }  // namespace
 
 QuerySession::~QuerySession() noexcept {
+  ended_.request_stop();
   for (auto& [number, watched] : watches_) cancel_request(watched);
 }
 
@@ -75,7 +76,8 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
                  .done = completion_of(query.number, room),
                  .is_call = is_call,
                  .caller = std::string(is_call && is_of_replica ? query.caller : peer_),
-                 .is_of_client = is_call && !is_of_replica});
+                 .is_of_client = is_call && !is_of_replica,
+                 .abandoned = ended_.get_token()});
   }
   CHECK(unanswered_ <= window_, unanswered_);
 }

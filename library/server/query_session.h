@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <utility>
 
@@ -78,6 +79,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   std::uint64_t answer_bytes_ = 0;                  // the bytes of reply data in answers_
   std::uint64_t watch_bytes_ = 0;             // of the requests since the loop has last answered
   std::map<std::uint64_t, Watched> watches_;  // by the peer's number
+  std::stop_source ended_;                    // tells the queries that have not begun
   Signal answered_;
   Tasks tasks_;  // destroyed first
 };

@@ -161,9 +161,13 @@ TEST_F(QueryRules, Q4_queries_that_wait_for_room_are_answered_later) {
 
 TEST_F(QueryRules, Q1_an_unfit_replica_does_not_answer) {
   start();
+  // The standby would heal by an image of the leader.
+  for (const std::size_t number : {1, 2})
+    server(number).machine().disk().inject(
+        {.op = SimOp::kRename, .path_part = "fsimage", .times = SimFault::kForever});
   server(2).ledger.poison = "second";
   commit("second");
-  world().run_for(100ms);
+  world().run_for(2s);
   server(2).ask(query("?", AtLeast{}));
   wait_for(1);
   EXPECT_THAT(told_, ElementsAre(HasSubstr("not eligible")));
@@ -230,6 +234,21 @@ TEST_F(QueryRules, Q4_a_reader_that_has_left_keeps_no_place_for_long) {
   server(1).ask(query("?"));
   wait_for(1);
   EXPECT_THAT(told_, ElementsAre("?first"));
+}
+
+TEST_F(QueryRules, Q20_a_waiting_query_does_not_run_when_its_reader_has_left) {
+  start();
+  const AtLeast next{server(1).replica().core().applied().next(), 5s};
+  std::unique_ptr<HandEnd> leaves = greet();
+  const std::unique_ptr<HandEnd> stays = greet();
+  leaves->send(submit_wire::Queries{{{1, next, {}}}});
+  stays->send(submit_wire::Queries{{{1, next, {}}}});
+  world().run_for(10ms);
+  leaves = nullptr;
+  world().run_for(10ms);
+  commit("second");
+  world().run_for(100ms);
+  EXPECT_THAT(asked_at_, SizeIs(1));
 }
 
 TEST_F(QueryRules, Q4_a_reader_that_does_not_read_gets_no_more_answers) {
