@@ -1,6 +1,9 @@
 // The `varve` tool: commands for logs, images and journals, the demo, and the benchmarks.
 // Exit status: 0 success, 1 a failure or damage, 2 wrong usage.
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
+#include <csignal>
 #include <iostream>
 #include <string>
 #include <string_view>
@@ -41,6 +44,14 @@ void group_by_task(CLI::App& app) {
         command->group(std::string(task.heading));
 }
 
+// The first process of a container ignores each signal that it does not handle. A command such as
+// `varve backup --follow` would then never end.
+void end_at_signals_in_a_container() {
+  if (::getpid() != 1) return;
+  for (const int number : {SIGTERM, SIGINT})
+    std::signal(number, [](int received) { ::_exit(128 + received); });
+}
+
 constexpr char kFooter[] = R"(
 `varve help COMMAND` has the options and an example. JOURNAL is a directory or an address.
 Exit status: 0 success, 1 a failure or corruption found, 2 wrong usage.
@@ -59,6 +70,7 @@ Environment, for what the command line does not name:
 }  // namespace
 
 int main(int argc, char** argv) {
+  end_at_signals_in_a_container();
   CLI::App app;
   varve::begin_program(app);
   varve::Command chosen;
