@@ -7,6 +7,7 @@
 // key.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -45,6 +46,9 @@ struct ServiceOptions {
   // query does: read the maps with .in(view). A slow function runs less often than once a second,
   // which is the usual rate.
   std::function<std::string(const StateView& view)> gauges{};
+  // /healthz fails when the replica has hung for this long (docs/operating/failures.md). Choose a
+  // time above your longest apply() and upgrade(), and the same time on each host. 1 s .. 24 h
+  std::chrono::milliseconds hang_time{30'000};
 
   // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
   static Result<ServiceOptions> read(const std::string& file);
@@ -59,7 +63,9 @@ class Service {
   using WorkBesideService = std::function<void(Service&, const std::stop_token&)>;
 
   // For main(): takes the signals, and then does start() and run_until_signal(). So SIGTERM and
-  // SIGINT also end a start that waits, which is no error, and SIGHUP never ends the process.
+  // SIGINT also end a start that waits, which is no error, and SIGHUP never ends the process. If
+  // the stop after such a signal takes 7 s, the call writes a last image and ends the process by
+  // _Exit().
   static Result<void> run_as_main(const std::string& file, detail::SizedState machine);
   static Result<void> run_as_main(ServiceOptions options, detail::SizedState machine,
                                   const WorkBesideService& work = nullptr);
@@ -95,6 +101,7 @@ class Service {
 
   // The same, but SIGTERM and SIGINT call stop(), and SIGHUP calls reload(). The call handles these
   // three signals only until it returns. kBusy: another call in this process handles them.
+  // A stop that takes 7 s ends the process, as in run_as_main().
   virtual Result<void> run_until_signal() = 0;
 
   // Of ServiceOptions::api; 0: there is none.

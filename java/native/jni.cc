@@ -302,6 +302,10 @@ NATIVE(void, close, jlong handle) {
   answer(env, [&] { return session_of(handle).close(); });
 }
 
+NATIVE(void, cutCloseShort, jlong handle) {
+  answer(env, [&] { return session_of(handle).cut_close_short(); });
+}
+
 NATIVE(void, unused, jlong handle) {
   answer_or_throw<void>(env, kVarveException, [&] {
     session_of(handle).events().unused();

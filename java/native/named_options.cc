@@ -98,7 +98,9 @@ Result<ServiceOptions> service_options_of(std::string_view fields) {
   AllOptions all{.engine = options.engine,
                  .replica = options.replica,
                  .node = options.node.value_or(EmbeddedNodeOptions{.tls = options.engine.tls}),
-                 .service = {options.http, options.http_hosts},
+                 .service = {.http = options.http,
+                             .http_hosts = options.http_hosts,
+                             .hang_time = options.hang_time},
                  .runs_node = options.node.has_value()};
   for (const auto& [name, given] : named.values) {
     TRY(set_by_name(all, name, given, paths_in_a_service(name)));
@@ -109,6 +111,7 @@ Result<ServiceOptions> service_options_of(std::string_view fields) {
   if (all.runs_node) options.node = all.node;
   options.http = all.service.http;
   options.http_hosts = all.service.http_hosts;
+  options.hang_time = all.service.hang_time;
   return options;
 }
 

@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "java/native/named_options.h"
+#include "library/api/stop_deadline.h"
 #include "library/state/submit_queue.h"
 #include "varve/named_client.h"
 #include "varve/version.h"
@@ -299,6 +300,11 @@ Result<void> Session::close() {
   if (service_ == nullptr) return ok();
   pulse_.reset();
   return service_->stop();
+}
+
+Result<void> Session::cut_close_short() {
+  Service* const started = started_;
+  return started == nullptr ? ok() : cut_stop_short(*started);
 }
 
 void Session::stop() {

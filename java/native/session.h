@@ -116,6 +116,8 @@ class Session {
 
   // Stops the service. Calls under way end soon.
   Result<void> close();
+  // For a JVM that ends while close() waits: see cut_stop_short(). stop() must not follow.
+  Result<void> cut_close_short();
   // Destroys the service or the client. Then every operation has its event.
   void stop();
 

@@ -72,9 +72,11 @@ kj::Promise<HttpPages::Answer> HttpPages::ask_node(Page page) {
 
 kj::Promise<HttpPages::Answer> HttpPages::answer(std::string path, std::string query) {
   if (path == "/") return Answer{200, "text/html; charset=utf-8", std::string(status_page_html())};
-  // /healthz says only that the process lives. A restart would not mend a journal or a disk,
-  // therefore /readyz reports their problems.
-  if (path == "/healthz") return Answer{.body = lines({})};
+  // A restart would not mend a journal or a disk, therefore only /readyz reports their problems.
+  if (path == "/healthz") {
+    const std::string why = sources_.why_restart ? sources_.why_restart() : "";
+    return why.empty() ? Answer{.body = lines({})} : Answer{.code = 503, .body = lines({why})};
+  }
   Page page = find_page(path, query);
   if (page) return ask_node(std::move(page));
   return Answer{

@@ -20,6 +20,7 @@ struct PageSources {
   std::function<kj::Promise<NodeStatus>()> status;
   std::function<ProcessFacts()> process;
   std::function<std::string()> more_metrics{};  // may be empty
+  std::function<std::string()> why_restart{};   // for /healthz; may be empty, and must not wait
 };
 
 class HttpPages final : public PageService {

@@ -129,7 +129,8 @@ void PagesThread::serve(RealSeams& real, std::promise<Result<void>>& started) {
   HttpPages pages(seams.clock,
                   {.status = [&mirror] { return mirror.status(); },
                    .process = measure_process,
-                   .more_metrics = options_.more_metrics},
+                   .more_metrics = options_.more_metrics,
+                   .why_restart = options_.why_restart},
                   PageHosts(options_.hosts));
   kj::Own<HttpServer> server;
   std::string problem;

@@ -78,6 +78,7 @@ struct PagesOptions {
   std::string address;                          // host:port
   std::vector<std::string> hosts;               // see PageHosts
   std::function<std::string()> more_metrics{};  // may be empty; called on the new thread
+  std::function<std::string()> why_restart{};   // the same; see PageSources
 };
 
 class PagesThread {

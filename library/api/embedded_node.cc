@@ -4,8 +4,10 @@
 #include "varve/embedded_node.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "base/host_port.h"
@@ -22,9 +24,9 @@
 #include "journal/node/journal_node.h"
 #include "journal/node/peer_roles.h"
 #include "library/api/hosted_node.h"
+#include "library/api/loop_pulse.h"
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"
-#include "library/http/replica_pages.h"
 #include "library/replica/options.h"
 #include "varve/version.h"
 
@@ -78,6 +80,14 @@ NodeOptions node_options(const EmbeddedNodeOptions& o, const NodeHost& host) {
   return options;
 }
 
+// The device and the inode of what the path leads to now.
+using PathTarget = std::pair<dev_t, ino_t>;
+std::optional<PathTarget> target_of_path(const std::string& path) {
+  struct stat found {};
+  if (::stat(path.c_str(), &found) != 0) return std::nullopt;
+  return PathTarget(found.st_dev, found.st_ino);
+}
+
 class LoopNode final : public HostedNode {
  public:
   LoopNode(EmbeddedNodeOptions options, NodeHost host)
@@ -103,7 +113,17 @@ class LoopNode final : public HostedNode {
     loop.seams.longest_spin = std::chrono::nanoseconds(0);
     loop.seams.log = options_.log;
     ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
-    return loop_->ask<void>([this] { return open_node(); });
+    TRY(loop_->ask<void>([this] { return open_node(); }));
+    pulse_.emplace(*loop_, [this] { note_signs(); });
+    return ok();
+  }
+
+  LifeSigns look() override {
+    const bool is_silent = pulse_ && pulse_->is_silent();
+    const std::scoped_lock lock(looking_);
+    LifeSigns signs = signs_;
+    if (is_silent) signs.node_hang = "the event loop of the node does not run";
+    return signs;
   }
 
   unsigned port() const override { return port_; }
@@ -146,6 +166,19 @@ class LoopNode final : public HostedNode {
  private:
   // --- These functions run on the loop ---
 
+  void note_signs() {
+    LifeSigns signs;
+    if (node_.get() != nullptr && !host_.is_daemon) signs.node_addresses = node_->own_addresses();
+    // A node with a journal may hold the only way to its files, so it must not be restarted.
+    if (node_.get() != nullptr && node_->journals().size() == 0 && opened_ &&
+        target_of_path(options_.directory).value_or(*opened_) != opened_)
+      signs.node_hang = fmt::format(
+          "the node has no journal, and {} was mounted or replaced after "
+          "its start",
+          options_.directory);
+    const std::scoped_lock lock(looking_);
+    signs_ = std::move(signs);
+  }
   // Adds what the process knows and the node does not.
   NodeStatus completed(NodeStatus status) {
     if (host_.replica) status.replica = host_.replica();
@@ -161,6 +194,7 @@ class LoopNode final : public HostedNode {
     };
     CO_ASSIGN_OR_RETURN(node_, co_await JournalNode::start(seams, std::move(options)));
     port_ = node_->port();
+    opened_ = target_of_path(options_.directory);
     if (TlsNetwork* tls = loop_->tls())
       tls->own_addresses = [this] {
         return node_.get() == nullptr ? std::vector<std::string>() : node_->own_addresses();
@@ -170,7 +204,8 @@ class LoopNode final : public HostedNode {
   Result<void> open_pages() {
     if (options_.http.empty()) return ok();
     members_ = kj::heap<MemberWatch>(loop_->seams());
-    PagesOptions pages{options_.http, options_.http_hosts, options_.more_metrics};
+    PagesOptions pages{options_.http, options_.http_hosts, options_.more_metrics,
+                       host_.why_restart};
     pages.hosts.push_back(host_name());
     const auto ask = [this] {
       return node_->status().then([this](NodeStatus status) {
@@ -200,7 +235,12 @@ class LoopNode final : public HostedNode {
   std::mutex stopping_;                  // held by the caller who stops it
   std::optional<Result<void>> stopped_;  // under stopping_
 
+  std::optional<LoopPulse> pulse_;  // set before start() returns
+  std::mutex looking_;
+  LifeSigns signs_;  // under looking_
+
   // Only the loop uses these.
+  std::optional<PathTarget> opened_;  // the node's directory at the start
   PeerRoles roles_;
   kj::Own<MemberWatch> members_;
   kj::Own<JournalNode> node_;
@@ -218,15 +258,14 @@ Result<std::unique_ptr<HostedNode>> HostedNode::start(EmbeddedNodeOptions option
 }
 
 Result<std::unique_ptr<EmbeddedNode>> EmbeddedNode::start(EmbeddedNodeOptions options) {
-  return start_node_beside(std::move(options), nullptr);
+  ASSIGN_OR_RETURN(auto node, start_node_beside(std::move(options), {}));
+  return node;
 }
 
-Result<std::unique_ptr<EmbeddedNode>> start_node_beside(EmbeddedNodeOptions options,
-                                                        std::function<OwnReplica()> replica) {
+Result<std::unique_ptr<HostedNode>> start_node_beside(EmbeddedNodeOptions options, NodeHost host) {
   TRY(check(options));
-  NodeHost host{.version = VARVE_VERSION, .replica = std::move(replica)};
-  ASSIGN_OR_RETURN(auto node, HostedNode::start(std::move(options), std::move(host)));
-  return node;
+  host.version = VARVE_VERSION;
+  return HostedNode::start(std::move(options), std::move(host));
 }
 
 }  // namespace varve

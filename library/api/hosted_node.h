@@ -10,6 +10,7 @@
 #include <string>
 
 #include "journal/node/copy/node_status.h"
+#include "library/api/liveness.h"
 #include "varve/embedded_node.h"
 #include "varve/error.h"
 
@@ -24,6 +25,8 @@ struct NodeHost {
   const std::atomic<std::uint64_t>* dropped_log_lines = nullptr;
   // Returns the health of the Service's replica in this process. May be empty.
   std::function<OwnReplica()> replica{};
+  // For /healthz: see PageSources. May be empty.
+  std::function<std::string()> why_restart{};
 };
 
 class HostedNode : public EmbeddedNode {
@@ -33,6 +36,11 @@ class HostedNode : public EmbeddedNode {
 
   // The number of journals that the node serves. Any thread but the node's.
   virtual Result<std::size_t> count_journals() = 0;
+  // What only a restart can mend at this node. Does not wait. One thread calls it once a second.
+  virtual LifeSigns look() = 0;
 };
+
+// As EmbeddedNode::start(), for the node of a Service.
+Result<std::unique_ptr<HostedNode>> start_node_beside(EmbeddedNodeOptions options, NodeHost host);
 
 }  // namespace varve

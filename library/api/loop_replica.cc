@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -60,6 +61,7 @@ Result<std::jthread> start_apply_watchdog(const StateMachine& machine, LogSink l
 
 constexpr const char* kLoopName = "varve-loop";
 constexpr std::chrono::milliseconds kCancelLookInterval{50};
+constexpr std::chrono::milliseconds kLastAnswerMax{1200};
 
 // Several threads log, and none of them tests the sink first.
 Options with_shared_log(Options options) {
@@ -119,6 +121,9 @@ Result<void> LoopReplica::start(const std::string& image_path, const JournalUrl&
   ASSIGN_OR_RETURN(loop_, LoopThread::start(std::move(loop)));
   ASSIGN_OR_RETURN(watchdog_, start_apply_watchdog(machine_, options_.log));
   TRY(loop_->ask<void>([&] { return open_replica(image_path, url); }));
+  pulse_.emplace(*loop_, [this] { note_beat(); });
+  for (unsigned thread = 0; io_threads_ != nullptr && thread < io_threads_->count(); ++thread)
+    if (thread != IoThreads::kLoop) io_pulses_.emplace_back(io_threads_->loop_of(thread));
   if (backup_) backup_->begin([this] { return status().role == Status::Role::kActive; });
   return ok();
 }
@@ -181,6 +186,7 @@ Task<Result<void>> LoopReplica::open_replica(std::string image_path, JournalUrl 
     tls->own_addresses = [address = address_] { return std::vector{address}; };
   kj::Own<ServingReplica> replica = started.replica.attach(kj::mv(threads), kj::mv(call_threads));
   if (host_.is_engine) CO_TRY(co_await replica->core().lead());
+  last_images_ = replica->core().rescue().last_images();
   replica_ = kj::mv(replica);
   co_return ok();
 }
@@ -211,7 +217,49 @@ void LoopReplica::pump() {
     queue_.tell_refused();
 }
 
+// --- Hangs ---
+
+void LoopReplica::note_beat() {
+  const std::optional<Error> hang = has_core() ? replica_->hang() : std::nullopt;
+  const std::scoped_lock lock(looking_);
+  hang_ = hang ? hang->text() : "";
+}
+
+std::string LoopReplica::look_for_hang(bool has_advanced) {
+  bool io_is_silent = false;
+  for (LoopPulse& pulse : io_pulses_) io_is_silent = pulse.is_silent() || io_is_silent;
+  const bool is_silent = pulse_ && pulse_->is_silent() && !has_advanced;
+  // The program's reset() and finish_load() take the longer, the larger its state is.
+  const bool is_loading = std::atomic_ref(detail::MachineHooks::of(machine_).is_loading);
+  if (is_silent && !is_loading) return "the event loop of the replica does not run";
+  if (io_is_silent)
+    return "a thread for the clients' connections does not run, in validate() perhaps";
+  const std::scoped_lock lock(looking_);
+  return hang_;
+}
+
 // --- The end ---
+
+void LoopReplica::note_kept(Result<void> kept) {
+  const std::scoped_lock lock(looking_);
+  kept_ = std::move(kept);
+}
+
+Result<void> LoopReplica::keep_state_before_exit() {
+  while (writes_image()) std::this_thread::sleep_for(kCancelLookInterval);
+  tell([this] {
+    const std::optional<ReplicaProblem> problem = core().problem();
+    const bool is_trusted = !problem || problem->effect < ReplicaProblem::Effect::kWrong;
+    kj::Promise<Result<void>> keeping = core().rescue().keep_unchecked(is_trusted);
+    questions_.add(keeping.then([this](Result<void>&& kept) { note_kept(std::move(kept)); }));
+  });
+  for (auto left = kLastAnswerMax; left.count() > 0;) {
+    if (const std::scoped_lock lock(looking_); kept_ && !writes_image()) return *kept_;
+    std::this_thread::sleep_for(kCancelLookInterval);
+    left = writes_image() ? std::max(left, 4 * kCancelLookInterval) : left - kCancelLookInterval;
+  }
+  return fail(ErrorCode::kBusy, "the replica hangs, so it writes no last image");
+}
 
 Result<void> LoopReplica::close() {
   TRY(check_not_on_loop("close"));
@@ -232,6 +280,7 @@ Result<void> LoopReplica::close() {
 Task<Result<void>> LoopReplica::close_replica() {
   if (!has_core()) co_return ok();
   auto closed = co_await replica_->close();
+  note_kept(closed);  // the replica's destructor waits for the queries
   questions_.clear();
   last_status_ = replica_->status();
   replica_ = nullptr;

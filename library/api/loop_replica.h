@@ -10,6 +10,7 @@
 //            submission after the close gets its completion on the loop too.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <future>
@@ -26,6 +27,7 @@
 #include "base/real/real_io_threads.h"
 #include "journal/node/peer_roles.h"
 #include "journal/wire/replica_health.h"
+#include "library/api/loop_pulse.h"
 #include "library/http/api_requests.h"
 #include "library/replica/callback_thread.h"
 #include "library/replica/options.h"
@@ -98,6 +100,14 @@ class LoopReplica final : public Replica {
   // After close() these two return empty values.
   RequestCounts request_counts() const;
   NamedHealth health() const;
+  // What does not run now; empty: all does. Does not wait. One thread calls it once a second.
+  // `has_advanced`: apply() has begun or ended since the last call.
+  std::string look_for_hang(bool has_advanced);
+  // For a process that ends while close() still waits: see StateRescue::keep_unchecked(). Waits for
+  // a last image, and otherwise for a moment only. kBusy: the loop has not answered.
+  Result<void> keep_state_before_exit();
+  // True while the replica writes a last image, or saves a state that the journal has lost.
+  bool writes_image() const { return *last_images_ > 0; }
 
  private:
   // Starts the threads, and the replica on the loop.
@@ -140,6 +150,8 @@ class LoopReplica final : public Replica {
   Task<Result<void>> open_replica(std::string image_path, JournalUrl url);
   Task<Result<StartedReplica>> until_cancelled(Clock& clock);
   Task<Result<void>> close_replica();
+  void note_beat();
+  void note_kept(Result<void> kept);
   void pump();
   void pump_leader_queue();
   void pass_queries_on();
@@ -180,6 +192,14 @@ class LoopReplica final : public Replica {
 
   mutable std::mutex closing_;          // held by the caller that closes
   std::optional<Result<void>> closed_;  // the result of the first close(); under closing_
+
+  // The start sets these, and then only look_for_hang() uses the pulses.
+  std::optional<LoopPulse> pulse_;
+  std::vector<LoopPulse> io_pulses_;
+  std::shared_ptr<const std::atomic<int>> last_images_;
+  std::mutex looking_;
+  std::string hang_;                  // at the last beat; under looking_, like the next one
+  std::optional<Result<void>> kept_;  // whether a stop has left the state where a start finds it
 
   // Only on the loop.
   mutable kj::Own<ServingReplica> replica_;  // see has_core()

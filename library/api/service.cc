@@ -1,6 +1,7 @@
 // The public library's Service: a journal node, a replica, and the keeper thread "varve-service".
 // The keeper watches the configuration file for changed lists of names, and fetches the replica's
-// status for the metrics.
+// status for the metrics. A Liveness looks for hangs, and a StopDeadline bounds the stop after a
+// signal.
 #include "varve/service.h"
 
 #include <fmt/format.h>
@@ -14,6 +15,7 @@
 #include <mutex>
 #include <system_error>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "base/host_port.h"
@@ -24,10 +26,14 @@
 #include "base/start_thread.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_kind.h"
+#include "library/api/hosted_node.h"
+#include "library/api/liveness.h"
 #include "library/api/loop_replica.h"
 #include "library/api/service_options.h"
+#include "library/api/stop_deadline.h"
 #include "library/api/stop_signals.h"
 #include "library/config/file_watch.h"
+#include "library/config/option_table.h"
 #include "library/http/api_server.h"
 #include "library/http/program_gauges.h"
 #include "library/http/replica_pages.h"
@@ -47,6 +53,8 @@ std::string journal_label(const std::string& address) {
   return to_string(traits.has_files ? directory_address(url->path) : url->store);
 }
 
+constexpr std::chrono::milliseconds kLastNodeStopMax{1000};
+
 class WholeService final : public Service {
  public:
   explicit WholeService(ServiceOptions options)
@@ -59,6 +67,7 @@ class WholeService final : public Service {
   ~WholeService() noexcept override {
     const Result<void> stopped = stop();
     if (!stopped) log(LogLevel::kError, stopped.error().within("stopping").text());
+    const std::scoped_lock lock(cutting_);  // cut_short() may still use the node and the replica
   }
 
   Result<void> open(StateMachine& machine, const std::stop_token& cancel = {}) {
@@ -68,8 +77,12 @@ class WholeService final : public Service {
     if (file_.can_be_read_again())
       names_of_file_ = ServiceNames::read(options_.file).value_or(ServiceNames());
     mirror_.watch_applies([&machine] { return ApplyScope::txid_of(machine); });
+    mirror_.watch_hangs([this] { return liveness_.hang(); });
+    TRY(check_ranges({.service = {.hang_time = options_.hang_time}}));
     TRY(open_pages());
     TRY(check_api());
+    // The start of a node may take long, and systemd expects signs of life meanwhile.
+    TRY(start_liveness(machine, journal));
     TRY(open_node());
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
@@ -113,6 +126,7 @@ class WholeService final : public Service {
       if (const std::scoped_lock lock(naming_); api_) api_->stop();
       const Result<void> node_stopped = node_ ? node_->stop() : ok();
       pages_ = nullptr;
+      liveness_.stop();
       set_under_mutex([&] {
         stopped_ = closed ? node_stopped : closed;
         wake_signals();
@@ -134,7 +148,24 @@ class WholeService final : public Service {
       ASSIGN_OR_RETURN(signals_, StopSignals::take());
     }
     wait_for_stop_signal();
-    return stop();
+    Result<void> stopped = stop();
+    deadline_.reset();  // the program may go on
+    return stopped;
+  }
+
+  // See cut_stop_short().
+  Result<void> cut_short() {
+    const std::scoped_lock cutting(cutting_);
+    std::unique_lock lock(mutex_);
+    if (stopped_) return *stopped_;
+    LoopReplica* const replica = replica_.get();
+    HostedNode* const node = node_.get();
+    lock.unlock();
+    Result<void> kept = fail(ErrorCode::kBusy, "the start of the replica hangs");
+    if (replica != nullptr) kept = replica->keep_state_before_exit();
+    // A node that is not stopped recovers its logs at the next start.
+    if (node != nullptr) ends_within(kLastNodeStopMax, [node] { std::ignore = node->stop(); });
+    return kept;
   }
 
   // The start runs on another thread, so that this one can wait for the signals.
@@ -173,11 +204,44 @@ class WholeService final : public Service {
     }
     // Restore the old handlers, so that a second signal during the stop has its old effect.
     set_under_mutex([this] { signals_ = nullptr; });
+    if (!ends_by_itself_) deadline_.emplace(options_.engine.log, [this] { return cut_short(); });
     log(LogLevel::kInfo, "stopping");
+  }
+
+  Result<void> start_liveness(const StateMachine& machine, const KindTraits& journal) {
+    Liveness::Settings settings{.hang_time = options_.hang_time,
+                                .log = options_.engine.log,
+                                .replica_name = options_.replica.name,
+                                .tls = options_.engine.tls,
+                                .stores = options_.engine.stores};
+    if (settings.replica_name.empty()) settings.replica_name = options_.engine.writer_name;
+    if (settings.replica_name.empty()) settings.replica_name = host_name();
+    if (!journal.own_directory) {
+      ASSIGN_OR_RETURN(settings.journal, parse_journal_url(options_.engine.journal));
+    }
+    return liveness_.start(std::move(settings), [this, &machine] { return look(machine); });
+  }
+
+  LifeSigns look(const StateMachine& machine) {
+    std::unique_lock lock(mutex_);
+    LoopReplica* const replica = replica_.get();
+    HostedNode* const node = node_.get();
+    // A restart must not interrupt the last image.
+    if (ending_ && replica != nullptr && replica->writes_image()) return {};
+    if (ending_) return {.node_hang = "the stop of the service does not end"};
+    lock.unlock();
+    LifeSigns signs = node == nullptr ? LifeSigns() : node->look();
+    const TxId applying = ApplyScope::txid_of(machine);
+    const bool has_advanced = std::exchange(applying_, applying) != applying;
+    if (replica != nullptr) signs.replica_hang = replica->look_for_hang(has_advanced);
+    if (applying != TxId() && !has_advanced)
+      signs.replica_hang = fmt::format("apply() hangs at transaction {}", applying.value);
+    return signs;
   }
 
   // Precondition: mutex_ is held.
   void wake_signals() {
+    ends_by_itself_ = true;
     if (signals_) signals_->wake();
   }
 
@@ -196,7 +260,7 @@ class WholeService final : public Service {
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("option http is \"{}\"; it must be host:port", options_.http));
     ASSIGN_OR_RETURN(pages_, ReplicaPages::start(options_.http, options_.http_hosts, mirror_,
-                                                 options_.engine.log));
+                                                 why_restart_, options_.engine.log));
     http_port_ = pages_->port();
     return ok();
   }
@@ -271,17 +335,20 @@ class WholeService final : public Service {
     };
     const std::string journal =
         parse_journal_url(options_.engine.journal).value_or(JournalUrl()).name;
-    auto started = start_node_beside(std::move(own), [this, journal] {
+    const auto look_at_replica = [this, journal] {
       OwnReplica replica = mirror_.look();
       replica.journal = journal;
       replica.found_member_without_copy = lacks_copy_;
       return replica;
-    });
+    };
+    auto started = start_node_beside(std::move(own),
+                                     {.replica = look_at_replica, .why_restart = why_restart_});
     if (!started && started.error().code() == ErrorCode::kLocked)
       return fail(ErrorCode::kLocked,
                   started.error().text() +
                       "; if journalnode runs this node, set node = false in [replica]");
-    ASSIGN_OR_RETURN(node_, std::move(started));
+    ASSIGN_OR_RETURN(auto node, std::move(started));
+    set_under_mutex([&] { node_ = std::move(node); });
     if (http_port_ == 0) http_port_ = node_->http_port();
     return ok();
   }
@@ -385,14 +452,22 @@ class WholeService final : public Service {
   std::optional<Result<void>> stopped_;
   std::unique_ptr<StopSignals> signals_;  // changed only by the thread that waits for them
 
+  std::mutex cutting_;                    // taken before mutex_
+  std::optional<StopDeadline> deadline_;  // it also bounds the destructors of the members below
+
+  Liveness liveness_;
+  const std::function<std::string()> why_restart_ = [this] { return liveness_.why_restart(); };
+  TxId applying_;  // at the last look of liveness_
+
   std::atomic<bool> is_open_{false};
+  std::atomic<bool> ends_by_itself_{false};  // by stop() or a failed start, and not by a signal
   std::atomic<bool> lacks_copy_{false};
   std::once_flag stopping_;
   ReplicaMirror mirror_;
   ProgramGauges gauges_;
   SharedWithHttp with_http_;
   std::unique_ptr<ReplicaPages> pages_;
-  std::unique_ptr<EmbeddedNode> node_;
+  std::unique_ptr<HostedNode> node_;  // set once, under mutex_
   unsigned api_port_ = 0;
   std::unique_ptr<LoopReplica> replica_;  // set once, under both mutexes
   std::unique_ptr<ApiServer> api_;        // set once, under naming_
@@ -400,6 +475,10 @@ class WholeService final : public Service {
 };
 
 }  // namespace
+
+Result<void> cut_stop_short(Service& service) {
+  return dynamic_cast<WholeService&>(service).cut_short();
+}
 
 Result<void> Service::run_as_main(const std::string& file, detail::SizedState state) {
   ASSIGN_OR_RETURN(auto signals, StopSignals::take());

@@ -2,6 +2,7 @@
 // file, a flag or a Java program sets the same fields as a C++ program does.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "varve/embedded_node.h"
 #include "varve/engine.h"
 #include "varve/replica.h"
+#include "varve/service.h"
 
 namespace varve {
 
@@ -23,6 +25,7 @@ struct AllOptions {
     std::string http;
     std::vector<std::string> http_hosts;
     std::string api;
+    std::chrono::milliseconds hang_time = ServiceOptions().hang_time;
   } service;
 
   // False: a service does not use `node`, although its journal has nodes.

@@ -234,6 +234,8 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.answer_bytes_max)}, {"bytes", 1, kGi}, "A query with a larger answer fails."},
       {{FIELD(replica.query_time_max)}, time_range(1, kDayMs),
        "A query that runs for longer fails.", {.key = "replica.query_time_ms"}},
+      {{FIELD(service.hang_time)}, time_range(1000, kDayMs),
+       "/healthz fails after a hang of this length. Give each host the same value."},
       {{FIELD(replica.views_on_demand)}, kTrueOrFalse,
        "Keep no current view before the program's first view(), which then waits."},
       {{FIELD(replica.io_threads)}, {"threads", 0, 64},

@@ -23,14 +23,21 @@ namespace {
 
 class MetricsPage final : public PageService {
  public:
-  MetricsPage(Clock& clock, PageHosts hosts, const ReplicaMirror& replica)
-      : PageService(clock, std::move(hosts)), replica_(replica) {}
+  MetricsPage(Clock& clock, PageHosts hosts, const ReplicaMirror& replica,
+              std::function<std::string()> why_restart)
+      : PageService(clock, std::move(hosts)),
+        replica_(replica),
+        why_restart_(std::move(why_restart)) {}
 
  private:
   kj::Promise<Answer> answer(std::string path, std::string /*query*/) override {
     if (path == "/metrics")
       return Answer{200, "text/plain; version=0.0.4; charset=utf-8", replica_.metrics()};
-    if (path == "/healthz") return Answer{.body = "ok\n"};
+    if (path == "/healthz") {
+      const std::string why = why_restart_();
+      return why.empty() ? Answer{.body = "ok\n"}
+                         : Answer{.code = 503, .body = escaped(why) + "\n"};
+    }
     if (path != "/readyz")
       return Answer{.code = 404,
                     .body = "not found; the pages are /metrics, /healthz and /readyz\n"};
@@ -41,6 +48,7 @@ class MetricsPage final : public PageService {
   std::string host_advice() const override { return "http_names in the configuration adds names"; }
 
   const ReplicaMirror& replica_;
+  const std::function<std::string()> why_restart_;
 };
 
 class LoopPages final : public ReplicaPages {
@@ -55,10 +63,10 @@ class LoopPages final : public ReplicaPages {
   }
 
   Result<void> open(const std::string& address, const PageHosts& hosts,
-                    const ReplicaMirror& replica) {
+                    const ReplicaMirror& replica, const std::function<std::string()>& why_restart) {
     return loop_->ask<void>([&] {
       const Seams seams = loop_->seams();
-      page_ = kj::heap<MetricsPage>(seams.clock, hosts, replica);
+      page_ = kj::heap<MetricsPage>(seams.clock, hosts, replica, why_restart);
       return kj::evalNow([&] {
                return HttpServer::open(seams.network, seams.clock, address, *page_, seams.log);
              })
@@ -205,6 +213,8 @@ OwnReplica ReplicaMirror::look(Time at) const {
                               applying.value == 0
                                   ? "apply() or a disk call hangs"
                                   : fmt::format("apply() hangs at transaction {}", applying.value));
+  } else if (const std::string hang = hang_(); !hang.empty()) {
+    own.problem = hang;
   } else if (!status_->failure.empty()) {
     own.problem = status_->failure;
   } else if (status_->role == Status::Role::kClosed) {
@@ -224,6 +234,9 @@ std::string ReplicaMirror::metrics() const {
   out.family("varve_replica_ready", "gauge",
              "1 while this replica serves clients; /readyz says why not.");
   out.sample({}, std::uint64_t{look().problem.empty()});
+  out.family("varve_replica_hangs", "gauge",
+             "1 while a part of this process has hung for half of replica.hang_time_ms.");
+  out.sample({}, std::uint64_t{!hang_().empty()});
   const std::scoped_lock lock(mutex_);
   return out.text() + (status_ ? replica_metrics(*status_, now() - status_at_) : "") +
          request_metrics_ + health_metrics_;
@@ -232,6 +245,7 @@ std::string ReplicaMirror::metrics() const {
 Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(const std::string& address,
                                                           std::vector<std::string> hosts,
                                                           const ReplicaMirror& replica,
+                                                          std::function<std::string()> why_restart,
                                                           LogSink log) {
   LoopThread::Options options{.name = "varve-metrics", .seams = {}, .tls = {}};
   options.seams.disk_threads = 1;
@@ -241,7 +255,7 @@ Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(const std::string& add
   ASSIGN_OR_RETURN(auto loop, LoopThread::start(std::move(options)));
   auto pages = std::make_unique<LoopPages>(std::move(loop));
   hosts.push_back(host_name());
-  TRY(pages->open(address, PageHosts(std::move(hosts)), replica));
+  TRY(pages->open(address, PageHosts(std::move(hosts)), replica, why_restart));
   return pages;
 }
 

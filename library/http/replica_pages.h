@@ -31,6 +31,8 @@ class ReplicaMirror {
 
   // `applying` gives the transaction that is in apply(), or 0. Call it before all others.
   void watch_applies(std::function<TxId()> applying) { applying_ = std::move(applying); }
+  // `hang` gives what has hung for long, or an empty text. Call it before all others too.
+  void watch_hangs(std::function<std::string()> hang) { hang_ = std::move(hang); }
   // Records the progress of the load, before the replica has started.
   void note_load(const std::string& progress);
   // Records a status. Called once a second after the replica has started.
@@ -47,6 +49,7 @@ class ReplicaMirror {
 
  private:
   std::function<TxId()> applying_ = [] { return TxId(); };
+  std::function<std::string()> hang_ = [] { return std::string(); };
   mutable std::mutex mutex_;
   std::string load_progress_;  // this and all below: under mutex_
   std::optional<Status> status_;
@@ -57,18 +60,16 @@ class ReplicaMirror {
   bool has_caught_up_ = false;  // at least once since the replica started
 };
 
-// As EmbeddedNode::start(), for a node whose status also reports on the replica in the same
-// process. `replica` is called on the node's thread.
-Result<std::unique_ptr<EmbeddedNode>> start_node_beside(EmbeddedNodeOptions options,
-                                                        std::function<OwnReplica()> replica);
-
 // Serves /metrics, /healthz and /readyz on a thread of its own, until it is destroyed.
 class ReplicaPages {
  public:
-  // `replica` must outlive the pages. kIo: the address cannot be bound.
+  // `replica` must outlive the pages. `why_restart`: see PageSources.
+  // kIo: the address cannot be bound.
   static Result<std::unique_ptr<ReplicaPages>> start(const std::string& address,
                                                      std::vector<std::string> hosts,
-                                                     const ReplicaMirror& replica, LogSink log);
+                                                     const ReplicaMirror& replica,
+                                                     std::function<std::string()> why_restart,
+                                                     LogSink log);
   virtual ~ReplicaPages() = default;
 
   virtual unsigned port() const = 0;

@@ -92,6 +92,9 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
       co_await opening.exclusiveJoin(seams.clock.after(kHeirPatience).then([] {
         return Result<OpenedJournal>(fail(ErrorCode::kIo, "the journal does not answer"));
       }));
+  // The other builds may be unable to continue without this image, so SIGTERM waits for it.
+  ++*state.last_images();
+  const auto counted = kj::defer([count = state.last_images()] { --*count; });
   Result<void> delivered = opened ? ok() : Result<void>(fail(opened.error()));
   if (opened) {
     if (opened->heed) opened->heed([&owner] { return owner.others(); });

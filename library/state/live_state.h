@@ -11,6 +11,7 @@
 #include <kj/common.h>
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -184,6 +185,9 @@ class LiveState {
 
   // Declares the sections of an image of the state as it is now, when it is called.
   std::function<void(ImageSink&)> freeze();
+  // Counts the images under way for which even a stop that is cut short waits (R177). Any thread
+  // may read the count.
+  const std::shared_ptr<std::atomic<int>>& last_images() const { return last_images_; }
 
  private:
   static void nothing() {}
@@ -216,6 +220,7 @@ class LiveState {
   TxId skip_;
   const std::function<void()> on_change_;
   bool is_owned_ = false;  // between open() and close()
+  const std::shared_ptr<std::atomic<int>> last_images_ = std::make_shared<std::atomic<int>>();
   bool loaded_ = false;
   bool is_being_replaced_ = false;
   std::optional<ApplyFailure> failure_;

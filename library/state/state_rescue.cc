@@ -83,9 +83,23 @@ Task<Result<void>> StateRescue::check_before_stop(bool is_trusted) {
   if (is_open && !loss_ && !live_.unlogged() && has_state() && check_start_)
     co_await prove_start(is_trusted);
   co_await save();
-  if (!is_open) co_return ok();
-  if (live_.unlogged()) co_return fail(live_.unlogged()->why);
-  co_return loss_ ? fail(*loss_) : ok();
+  is_checked_ = true;
+  co_return is_open ? verdict() : ok();
+}
+
+Task<Result<void>> StateRescue::keep_unchecked(bool is_trusted) {
+  if (is_checked_) co_return verdict();
+  if (live_.is_good() && live_.position().txid.value > 0 && !has_state())
+    co_return fail(ErrorCode::kBusy, "the replica still applies a frame, so it writes no image");
+  if (!loss_ && !live_.unlogged() && has_state() && check_start_)
+    co_await see_to_last_image(is_trusted);
+  co_await save();
+  co_return verdict();
+}
+
+Result<void> StateRescue::verdict() const {
+  if (live_.unlogged()) return fail(live_.unlogged()->why);
+  return loss_ ? fail(*loss_) : ok();
 }
 
 Task<void> StateRescue::prove_start(bool is_trusted) {
@@ -103,6 +117,10 @@ Task<void> StateRescue::prove_start(bool is_trusted) {
   // The nodes or the store may only have stopped first. That is no reason for an alarm, but nothing
   // proves that they have the state.
   seams_.log(LogLevel::kInfo, least.error().within("the next start cannot be checked").text());
+  co_await see_to_last_image(is_trusted);
+}
+
+Task<void> StateRescue::see_to_last_image(bool is_trusted) {
   const Result<void> kept =
       co_await see_to_image_from(std::max(live_.changed_at(), log_start_), is_trusted);
   if (!kept) seams_.log(LogLevel::kWarning, kept.error().within("writing a last image").text());
@@ -111,11 +129,12 @@ Task<void> StateRescue::prove_start(bool is_trusted) {
 Task<Result<void>> StateRescue::see_to_image_from(TxId least, bool is_trusted) {
   if (directory_.empty()) co_return ok();
   const std::string images = std::filesystem::path(directory_).parent_path();
+  const Turns::Turn turn = co_await saving_.take();
   const bool has_image = co_await has_image_from(seams_, images, point_, least);
   if (has_image) co_return ok();
-  if (live_.position().txid < least || !is_trusted)
+  // A stop that is cut short may still apply frames.
+  if (!has_state() || live_.position().txid < least || !is_trusted)
     co_return fail(ErrorCode::kRefused, "the state of this replica is too old, or is disputed");
-  const Turns::Turn turn = co_await saving_.take();
   CO_TRY(co_await write_image(images));
   seams_.log(LogLevel::kInfo, fmt::format("a last image of txid {} is written to {}",
                                           live_.position().txid.value, images));
@@ -159,6 +178,8 @@ Task<bool> StateRescue::is_saved(LogPosition position) {
 }
 
 Task<Result<void>> StateRescue::write_image(std::string directory) {
+  ++*live_.last_images();
+  const auto counted = kj::defer([count = live_.last_images()] { --*count; });
   ImagePoint point = point_of_state();
   std::function<void(ImageSink&)> frozen = live_.freeze();
   CO_ASSIGN_OR_RETURN(kj::Own<Directory> folder,

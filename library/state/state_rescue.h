@@ -12,8 +12,10 @@
 // Errors:  a failed save is logged, and not returned.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -55,6 +57,10 @@ class StateRescue {
   // `is_trusted`: no other replica contradicts the state, so a start may load its image.
   // Precondition: no frame is applied any more.
   Task<Result<void>> check_before_stop(bool is_trusted);
+  // For a process that ends before that check has: acts as if the journal did not answer (R177).
+  Task<Result<void>> keep_unchecked(bool is_trusted);
+  // See LiveState.
+  std::shared_ptr<const std::atomic<int>> last_images() const { return live_.last_images(); }
 
   // Saves the state if there is a reason, unless its image is there already. Precondition: no frame
   // is being applied.
@@ -71,7 +77,9 @@ class StateRescue {
   }
   ImagePoint point_of_state() const;
   Task<bool> is_saved(LogPosition position);
+  Result<void> verdict() const;
   Task<void> prove_start(bool is_trusted);
+  Task<void> see_to_last_image(bool is_trusted);
   Task<Result<void>> see_to_image_from(TxId least, bool is_trusted);
   Task<Result<void>> save_unlogged();
   Task<Result<void>> write_image(std::string directory);
@@ -88,6 +96,7 @@ class StateRescue {
   LogPosition saved_;
   std::chrono::nanoseconds due_{0};
   Turns saving_;
+  bool is_checked_ = false;  // check_before_stop() has ended
 };
 
 }  // namespace varve

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -14,7 +15,9 @@
 
 #include "base/bytes.h"
 #include "base/real/real_seams.h"
+#include "fsimage/image_names.h"
 #include "journal/health/health_output.h"
+#include "library/api/stop_deadline.h"
 #include "library/http/replica_pages.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/page_client.h"
@@ -127,6 +130,20 @@ TEST_F(ServiceTest, takes_checkpoints_and_retention_from_its_file) {
   for (int i = 0; i < 6000 && image() == 0; ++i)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   EXPECT_GT(image(), 0U);
+}
+
+TEST_F(ServiceTest, R177_a_stop_that_is_cut_short_leaves_a_last_image) {
+  ASSERT_NO_FATAL_FAILURE(start(small("journal = 'file://@/j'\nreplica.images = '@/images'")));
+  const TxId txid = service_->replica().submit(as_bytes("one")).get().value().txid;
+  // On a busy machine the loop may answer too late for the first attempt.
+  for (int i = 0; i < 50 && !cut_stop_short(*service_); ++i) {
+  }
+  const auto has_state = [txid](const std::filesystem::directory_entry& file) {
+    const std::string name = file.path().filename();
+    return name.starts_with("fsimage_") && name >= image_name(txid);
+  };
+  EXPECT_TRUE(std::ranges::any_of(std::filesystem::directory_iterator(directory_.path("images")),
+                                  has_state));
 }
 
 TEST_F(ServiceTest, tells_of_its_disks_and_its_memory) {

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <csignal>
 #include <filesystem>
+#include <optional>
 #include <utility>
 
 #include "base/host_port.h"
@@ -18,10 +19,12 @@
 #include "journal/journal_url.h"
 #include "journal/node/peer_roles.h"
 #include "library/api/hosted_node.h"
+#include "library/api/liveness.h"
+#include "library/api/service_notifier.h"
+#include "library/api/stop_deadline.h"
 #include "library/config/file_watch.h"
 #include "tools/console/count_text.h"
 #include "tools/console/exit_status.h"
-#include "tools/journalnode/service_notifier.h"
 
 namespace varve {
 
@@ -80,8 +83,11 @@ class Daemon {
   Result<void> serve(const std::string& version) {
     EmbeddedNodeOptions options = invocation_.config.node;
     options.log = log_;
-    const NodeHost host{version, true, &dropped_lines_};
+    NodeHost host{version, true, &dropped_lines_};
+    host.why_restart = [this] { return liveness_.why_restart(); };
     ASSIGN_OR_RETURN(node_, HostedNode::start(std::move(options), host));
+    TRY(liveness_.start({.hang_time = invocation_.config.service.hang_time, .log = log_},
+                        [this] { return node_->look(); }));
     announce();
     const bool follows_file = file_.can_be_read_again();
     const timespec period{.tv_sec = FileWatch::kPeriod.count(), .tv_nsec = 0};
@@ -93,6 +99,10 @@ class Daemon {
       else if (follows_file && file_.changed())
         reload_names();
     }
+    deadline_.emplace(log_, []() -> Result<void> {
+      return fail(ErrorCode::kIo, "the logs are not closed, so the next start recovers them");
+    });
+    liveness_.stop();
     log_(LogLevel::kInfo, "stopping: closing the logs");
     notifier_.stopping("stopping");
     return node_->stop();
@@ -148,7 +158,9 @@ class Daemon {
   const ServiceNotifier notifier_ = ServiceNotifier::from_environment();
   std::atomic<std::uint64_t> dropped_lines_ = 0;
   const LogSink log_ = log_to(STDERR_FILENO, LogLevel::kInfo, wall_us, &dropped_lines_);
-  std::unique_ptr<HostedNode> node_;  // last, because it uses the log until it ends
+  std::optional<StopDeadline> deadline_;  // from the signal to the end of the node
+  Liveness liveness_;                     // serve() stops it
+  std::unique_ptr<HostedNode> node_;      // last, because it uses the log until it ends
 };
 
 }  // namespace

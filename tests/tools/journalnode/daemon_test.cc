@@ -11,8 +11,8 @@
 
 #include "base/check.h"
 #include "base/text/log_output.h"
+#include "library/api/service_notifier.h"
 #include "tests/support/temp_directory.h"
-#include "tools/journalnode/service_notifier.h"
 
 namespace varve {
 namespace {

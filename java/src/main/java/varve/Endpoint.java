@@ -47,7 +47,10 @@ public interface Endpoint extends AutoCloseable {
    *
    * <p>A callback that waits for a future, a latch or an executor may be waiting for the caller
    * too. Then a thread that a callback has made gets {@code BUSY} after 5 s, and another one after
-   * 60 s. A shutdown hook and the thread that has opened this endpoint keep waiting.
+   * 60 s. The thread that has opened this endpoint keeps waiting.
+   *
+   * <p>While the JVM ends, as in a shutdown hook, the call waits for 7 s. A replica then writes a
+   * last image, and the call returns. It fails with {@code BUSY} if the replica itself hangs.
    */
   @Override
   void close() throws VarveException;

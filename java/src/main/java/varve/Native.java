@@ -99,6 +99,9 @@ final class Native {
 
   static native void close(long handle) throws VarveException;
 
+  /** Writes a last image while close() still waits. The session must never be stopped then. */
+  static native void cutCloseShort(long handle) throws VarveException;
+
   /** Adds the event UNUSED. */
   static native void unused(long handle);
 

@@ -312,9 +312,22 @@ final class Session {
 
   void close() throws VarveException {
     beginClose();
-    if (!isInCallback()) {
-      watch.awaitClose();
+    if (!isInCallback() && !watch.awaitClose()) {
+      cutCloseShort();
     }
+  }
+
+  /** The JVM ends, and waits for this call. The native object stays, because threads may use it. */
+  private void cutCloseShort() throws VarveException {
+    try {
+      if (handle.enterUntilGivenUp()) {
+        Native.cutCloseShort(handle.address);
+      }
+      LOG.warn("the JVM ends before the close has; nothing acknowledged is lost");
+    } finally {
+      watch.giveUp();
+    }
+    watch.throwIfFailed();
   }
 
   private void beginClose() {

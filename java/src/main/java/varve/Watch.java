@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 final class Watch {
   private static final long INTERVAL_MS = 200;
   private static final long UNKNOWN_WAIT_SECONDS_MAX = 60;
+  private static final long CLEAN_STOP_SECONDS_MAX = 7; // as in library/api/stop_deadline.h
 
   final Callback ofFutures = new Callback("the callback of a future");
   final Callback ofListener = new Callback("the RoleListener");
@@ -59,10 +60,13 @@ final class Watch {
         continue;
       }
     }
-    synchronized (this) {
-      hasEnded = true;
-      notifyAll();
-    }
+    giveUp();
+  }
+
+  /** Nobody waits for the close any more. */
+  synchronized void giveUp() {
+    hasEnded = true;
+    notifyAll();
   }
 
   synchronized boolean isOpen() {
@@ -84,13 +88,16 @@ final class Watch {
     }
   }
 
-  /** Keeps an interrupt for the caller. */
-  synchronized void awaitClose() throws VarveException {
+  /** Keeps an interrupt for the caller. False: the JVM ends, and the close has taken too long. */
+  synchronized boolean awaitClose() throws VarveException {
     long began = System.nanoTime();
     boolean interrupted = false;
     try {
       while (!hasEnded) {
         long waited = NANOSECONDS.toSeconds(System.nanoTime() - began);
+        if (waited >= CLEAN_STOP_SECONDS_MAX && isJvmEnding()) {
+          return false;
+        }
         checkIsNotHeldUp(ofListener, waited);
         checkIsNotHeldUp(ofFutures, waited);
         interrupted |= !rest();
@@ -100,6 +107,12 @@ final class Watch {
         Thread.currentThread().interrupt();
       }
     }
+    throwIfFailed();
+    return true;
+  }
+
+  /** Only the first caller gets the error of the close. */
+  synchronized void throwIfFailed() throws VarveException {
     if (fatal != null && !hasHeardFatal) {
       hasHeardFatal = true;
       throw fatal;

@@ -1,4 +1,4 @@
-#include "tools/journalnode/service_notifier.h"
+#include "library/api/service_notifier.h"
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -18,6 +18,13 @@ ServiceNotifier ServiceNotifier::from_environment() {
   return ServiceNotifier(socket == nullptr ? "" : socket);
 }
 
+ServiceNotifier ServiceNotifier::of_watchdog() {
+  const char* process = std::getenv("WATCHDOG_PID");
+  const bool is_own = process == nullptr || process == std::to_string(::getpid());
+  return is_own && std::getenv("WATCHDOG_USEC") != nullptr ? from_environment()
+                                                           : ServiceNotifier("");
+}
+
 bool ServiceNotifier::ready(std::string_view status) const {
   return send(fmt::format("READY=1\nSTATUS={}\n", printable(status)));
 }
@@ -28,6 +35,14 @@ bool ServiceNotifier::reloading(std::uint64_t monotonic_us) const {
 
 bool ServiceNotifier::stopping(std::string_view status) const {
   return send(fmt::format("STOPPING=1\nSTATUS={}\n", printable(status)));
+}
+
+bool ServiceNotifier::alive() const {
+  return send("WATCHDOG=1\n");
+}
+
+bool ServiceNotifier::needs_restart(std::string_view why) const {
+  return send(fmt::format("STATUS={}\nWATCHDOG=trigger\n", printable(why)));
 }
 
 bool ServiceNotifier::send(const std::string& message) const {
