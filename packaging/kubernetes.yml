@@ -102,11 +102,13 @@ spec:
             - {name: VARVE_PROFILE, value: /etc/varve/profile.toml}
           ports:
             - {name: pages, containerPort: 8480}
-          # /healthz answers while the state loads, so no startup probe is needed.
+          # /healthz answers while the state loads, so no startup probe is needed. When several pods
+          # hang, each fails it for only 30 s at a time, and the probe must act within that time.
           livenessProbe:
             httpGet: {path: /healthz, port: pages}
+            periodSeconds: 5
             timeoutSeconds: 5
-            failureThreshold: 6
+            failureThreshold: 4
           readinessProbe:
             httpGet: {path: /readyz, port: pages}
             periodSeconds: 2

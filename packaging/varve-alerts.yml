@@ -139,6 +139,13 @@ groups:
         annotations:
           summary: "The replica on {{ $labels.instance }} serves no client"
           description: Its page /readyz says why.
+      # It looks back, because a restart would hide a hang that returns.
+      - alert: VarveReplicaHangs
+        expr: max_over_time(varve_replica_hangs[1h]) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The service on {{ $labels.instance }} has hung within the last hour"
+          description: Its log names what has hung.
       - alert: VarveMemberSilent
         expr: varve_journal_node_silent_members > 0
         for: 5m

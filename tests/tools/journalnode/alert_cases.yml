@@ -207,6 +207,16 @@ tests:
         eval_time: 18m
         exp_samples: [{labels: '{alertname="VarveReplicaNotReached"}', value: 1}]
 
+  - name: a service hangs in minute 10, and a restart ends that
+    interval: 1m
+    input_series:
+      - {series: 'varve_replica_hangs{job="s",instance="a"}', values: 0x9 1 0x70}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="VarveReplicaHangs"}', value: 1}]
+      - {expr: *firing, eval_time: 75m}
+
   - name: a service shares a full disk with its node
     interval: 1m
     input_series:

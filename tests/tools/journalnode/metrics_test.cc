@@ -99,7 +99,7 @@ TEST(Metrics, include_each_one_that_an_alert_rule_names) {
   text += "varve_backup_complete_timestamp_seconds 0\nvarve_backup_failures_total 0\n";
   // Those of a Service.
   text += "varve_replica_ready 0\nvarve_replica_active 0\nvarve_replica_background 1\n";
-  text += "varve_replica_skipped_transactions_total 0\n";
+  text += "varve_replica_skipped_transactions_total 0\nvarve_replica_hangs 0\n";
   PrometheusWriter own;
   write_health(own, "varve_replica_", {{"rm", "a", {.disks = {wire::ReplicaDisk()}}, {}}});
   text += own.text();
