@@ -33,6 +33,7 @@ class Harm(enum.Flag):
     STORE = enum.auto()  # nobody can read the journal
     PORT = enum.auto()  # a client is not served at the victim
     SHARE = enum.auto()  # the victim's node stores, and the journal could not rely on it alone
+    HANG = enum.auto()  # only a restart can help the victim
     # The journal and all its hosts still work with these:
     SPACE = enum.auto()
     MEMORY = enum.auto()
@@ -144,6 +145,7 @@ def pages(ward: Ward, victim: Host, witness: Host) -> list[Tool]:
 
     of_replica, of_node = Harm.REPLICA | Harm.WRITES | Harm.PORT, Harm.OWN | Harm.SHARE
     tools = [
+        answer("/healthz", Harm.HANG, page, victim.replica_page, "/healthz"),
         answer("/readyz of the replica", of_replica, page, victim.replica_page, "/readyz"),
         answer("replica_ready", of_replica, metric, victim.replica_page, "varve_replica_ready")]
     if not ward.has_nodes:
@@ -225,6 +227,7 @@ def alert_rules(ward: Ward) -> Tool:
 
     columns = [
         Column("alerts", OUTAGES, lambda firing: not firing),
+        Column("alerts on the hang", Harm.HANG, lacks("Hangs")),
         Column("alerts on space", Harm.SPACE, lacks("Disk")),
         Column("alerts on memory", Harm.MEMORY, lacks("Memory")),
         Column("alerts on checkpoints", Harm.CHECKPOINT, lacks("BackgroundWork")),

@@ -20,7 +20,8 @@ from pathlib import Path
 import columns
 import injections as faults
 import ward as wards
-from checks import Failure, Failures, Skip, brief, eventually, expect
+from checks import Failure, Failures, Mismatch, Skip, brief, eventually, expect
+from cluster import get
 from columns import OUTAGES, Column, Harm, Tool
 from programs import Processes, run
 
@@ -29,6 +30,7 @@ ANSWER_S = 90  # all looks have ended by then
 USER = 61000  # of the hosts, so that the permissions of files count
 
 OWN, NODE, REPLICA, WRITES, STORE = Harm.OWN, Harm.NODE, Harm.REPLICA, Harm.WRITES, Harm.STORE
+HANG = Harm.HANG | REPLICA
 ALL = "idle|load/leader|standby/service|daemons"
 
 # For each kind of journal: a fault, its harms, and the variants that are tried. All variants would
@@ -44,6 +46,9 @@ TABLE = {
         (faults.host_is_cut_off, NODE | REPLICA, ALL),
         (faults.replica_loads, REPLICA, ALL),
         (faults.apply_hangs, REPLICA, ALL),
+        (faults.apply_hangs_for_long, HANG, "load/leader/service"),
+        (faults.queries_hang, HANG, "load/leader/service|daemons"),
+        (faults.disk_hangs_for_long, OWN | NODE, "load/leader/service"),
         (faults.replica_is_outdated, REPLICA, ALL),
         (faults.state_is_wrong, REPLICA, ALL),
         (faults.disk_is_nearly_full, Harm.SPACE, "load/standby/service"),
@@ -63,11 +68,13 @@ TABLE = {
         (faults.host_is_cut_off, NODE | REPLICA, "load/standby/service"),
         (faults.host_is_killed, OWN | NODE | REPLICA, "load/leader/service"),
         (faults.apply_hangs, REPLICA, "idle/standby/daemons"),
+        (faults.apply_hangs_for_long, HANG, "idle/standby/daemons"),
         (faults.zookeeper_is_killed, Harm.ARBITER, "load/leader/service"),
         (faults.zookeeper_is_frozen, Harm.ARBITER, "idle/standby/service"),
     ],
     "zk": [
         (faults.port_is_closed, Harm.PORT, "idle/leader/service"),
+        (faults.queries_hang, HANG, "idle/leader/service"),
         (faults.zookeeper_is_killed, WRITES | STORE, "idle/leader/service"),
         (faults.zookeeper_is_frozen, WRITES | STORE, "load/leader/service"),
         (faults.host_is_cut_off, REPLICA, "idle/leader|standby/service"),
@@ -84,6 +91,7 @@ TABLE = {
         (faults.heartbeat_is_unreadable, Harm.NONE, "idle/standby/service"),
         (faults.replica_is_frozen, REPLICA, "load/leader/service"),
         (faults.apply_hangs, REPLICA, "idle/standby/service"),
+        (faults.apply_hangs_for_long, HANG, "idle/leader/service"),
         (faults.memory_is_short, Harm.MEMORY, "idle/leader/service"),
         (faults.checkpoints_fail, Harm.CHECKPOINT, "idle/leader/service"),
     ],
@@ -96,6 +104,8 @@ TABLE = {
         (faults.replica_is_frozen, REPLICA, "idle/leader/service"),
         (faults.replica_loads, REPLICA, "idle/leader/service"),
         (faults.apply_hangs, REPLICA, "idle/leader/service"),
+        (faults.apply_hangs_for_long, HANG, "idle/leader/service"),
+        (faults.disk_hangs_for_long, WRITES, "load/leader/service"),
         (faults.memory_is_short, Harm.MEMORY, "idle/leader/service"),
         (faults.checkpoints_fail, Harm.CHECKPOINT, "load/leader/service"),
     ],
@@ -153,7 +163,8 @@ def stop_and_write(ward, host):
     host.start()
 
 
-def look_at_fault(ward: wards.Ward, harms: Harm, tools: list[Tool], witness: wards.Host) -> None:
+def look_at_fault(ward: wards.Ward, harms: Harm, tools: list[Tool], victim: wards.Host,
+                  witness: wards.Host) -> None:
     """The fault is in force."""
     deadline = time.monotonic() + AGREE_S
     # No thread is joined: a command that touches a frozen disk cannot end before the fault does.
@@ -169,6 +180,12 @@ def look_at_fault(ward: wards.Ward, harms: Harm, tools: list[Tool], witness: war
         blind.append(f"safe-to-stop: it lets {witness.name} stop")
     if blind:
         raise Failure("\n".join([f"after {AGREE_S} s these do not show the fault:", *blind]))
+
+    for host in ward.hosts:
+        if host is not victim or not harms & Harm.HANG:
+            with contextlib.suppress(Mismatch):  # the process may be dead or frozen
+                if get(host.replica_page, "/healthz", 1)[0] != 200:
+                    raise Failure(f"/healthz of {host.name} asks for a restart that cannot help")
 
     if not harms:
         time.sleep(max(0, deadline - time.monotonic()))
@@ -203,7 +220,7 @@ def try_row(ward: wards.Ward, row: Row) -> None:
                   [Column("/active", REPLICA, bool)])
     asked = [*tools, active] if ward.has_nodes and row.harms & REPLICA else tools
     with row.fault(ward, ward.volume if row.role == "volume" else victim):
-        look_at_fault(ward, row.harms, asked, witness)
+        look_at_fault(ward, row.harms, asked, victim, witness)
     victim.start()  # a process may have ended at its failed disk
     eventually(expect_content, tools)
     if ward.size == 1:

@@ -1,7 +1,9 @@
 // The program of faults.py: it counts transactions, and has a fault while a file names it.
 //   faulty CONFIGURATION FOLDER VERSION [BACKUP]
-// FOLDER/hang stops apply(), FOLDER/wrong makes it miscount, FOLDER/load stops a load, and
-// FOLDER/refuse fails each checkpoint.
+// FOLDER/hang stops apply(), FOLDER/wrong makes it miscount, and FOLDER/refuse fails each
+// checkpoint. The files load, query, call, validate, freeze and standby stop the functions of these
+// names.
+// FOLDER/poison stops apply() only at a transaction of two bytes.
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
@@ -13,6 +15,7 @@
 #include <thread>
 #include <utility>
 
+#include "varve/calls.h"
 #include "varve/service.h"
 
 namespace {
@@ -25,18 +28,25 @@ class Counter : public varve::StateMachine {
   varve::SchemaInfo schema() const override { return {.name = "counter"}; }
   varve::Versions versions() const override { return {.oldest = 1, .newest = newest_}; }
 
-  varve::Reply apply(varve::TxId /*txid*/, varve::Bytes /*transaction*/) override {
+  varve::Reply apply(varve::TxId /*txid*/, varve::Bytes transaction) override {
     wait_while("hang");
+    if (transaction.size() == 2) wait_while("poison");
     count_ += std::filesystem::exists(folder_ / "wrong") ? 2 : 1;
     return {};
   }
 
   varve::Result<varve::Reply> query(const varve::StateView& /*view*/,
                                     varve::Bytes /*question*/) const override {
+    wait_while("query");
     return varve::Reply{};
+  }
+  varve::Result<void> validate(varve::Bytes /*transaction*/) const override {
+    wait_while("validate");
+    return {};
   }
 
   std::shared_ptr<const varve::StateView> freeze() override {
+    wait_while("freeze");
     return std::make_shared<Count>(count_);
   }
   void save(std::shared_ptr<const varve::StateView> view, varve::ImageSink& sink) const override {
@@ -64,20 +74,24 @@ class Counter : public varve::StateMachine {
   varve::Result<void> finish_load() override { return {}; }
   void reset() override { count_ = 0; }
 
+  void wait_while(const char* fault) const {
+    while (std::filesystem::exists(folder_ / fault))
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+
  private:
   struct Count : varve::StateView {
     explicit Count(std::uint64_t count) : value(count) {}
     std::uint64_t value;
   };
 
-  void wait_while(const char* fault) const {
-    while (std::filesystem::exists(folder_ / fault))
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
-
   const std::filesystem::path folder_;
   const std::uint32_t newest_;
   std::uint64_t count_ = 0;
+  varve::Calls<> calls_{*this, [this](varve::Call& /*call*/, varve::Bytes /*message*/) {
+                          wait_while("call");
+                          return varve::Reply{};
+                        }};
 };
 
 varve::Result<void> serve(const std::string& file, Counter& counter, const std::string& backup) {
@@ -85,6 +99,7 @@ varve::Result<void> serve(const std::string& file, Counter& counter, const std::
   if (!options) return varve::fail(options.error());
   options->engine.backup = backup;
   options->engine.extra_transactions_kept = 0;
+  options->replica.standby = [&counter](const varve::Error&) { counter.wait_while("standby"); };
   const auto service = varve::Service::start(*std::move(options), counter);
   if (!service) return varve::fail(service.error());
   return (*service)->run_until_signal();

@@ -19,6 +19,7 @@ from programs import run
 from ward import RESERVE_BYTES, Disk, Host, Shared, Ward, kill
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
+HANG_TIME_S = 30  # the default
 
 
 # Each fault is a context: it is in force from the yield until the end of the block.
@@ -222,6 +223,30 @@ def apply_hangs(ward: Ward, host: Host) -> Iterator[None]:
                          "--timeout", "1h", "--text", "x")
     yield
     (host.folder / "hang").unlink()
+
+
+@contextlib.contextmanager
+def apply_hangs_for_long(ward: Ward, host: Host) -> Iterator[None]:
+    with apply_hangs(ward, host):
+        time.sleep(HANG_TIME_S)
+        yield
+
+
+@contextlib.contextmanager
+def disk_hangs_for_long(ward: Ward, disk: Disk) -> Iterator[None]:
+    with disk_hangs(ward, disk):
+        time.sleep(HANG_TIME_S + 5)
+        yield
+
+
+@contextlib.contextmanager
+def queries_hang(ward: Ward, host: Host) -> Iterator[None]:
+    """The host must lead, because a client asks the leader, once it knows that replica."""
+    (host.folder / "query").touch()
+    eventually(lambda: ward.varve("query", *ward.client_options(), "--text", *"abcd", status=1))
+    time.sleep(HANG_TIME_S)
+    yield
+    (host.folder / "query").unlink()
 
 
 @contextlib.contextmanager
