@@ -49,7 +49,9 @@ Task<void> CommitPipeline::keep_logging_checksums() {
 }
 
 void CommitPipeline::log_checksums_if_due() {
-  if (state_.checksums().is_due()) log_checksums();
+  if (state_.checksums().is_due() ||
+      (state_.is_good() && state_.clients().keys().needs_record(seams_.clock.wall_us())))
+    log_checksums();
 }
 
 void CommitPipeline::log_checksums() {

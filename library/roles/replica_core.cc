@@ -148,6 +148,12 @@ std::optional<Error> ReplicaCore::trouble() const {
 
 // --- Leading ---
 
+bool ReplicaCore::has_leader_lease() const {
+  if (!reign()) return false;
+  const std::shared_ptr<const ReignHold> hold = leader_->hold();
+  return hold == nullptr || hold->holds(seams_.clock.since_boot());
+}
+
 std::optional<Epoch> ReplicaCore::reign() const {
   if (leader_.get() == nullptr || leader_->failure() || leader_->is_closed()) return std::nullopt;
   return leader_->epoch();
@@ -436,6 +442,9 @@ wire::ProgramInfo ReplicaCore::program() const {
     info.warnings.push_back(*std::move(slow));
   if (std::optional<std::string> skips = state_.warning_of_skips())
     info.warnings.push_back(*std::move(skips));
+  if (std::optional<std::string> keys = clients().keys().warning(seams_.clock.wall_us());
+      keys && reign())
+    info.warnings.push_back(*std::move(keys));
   return info;
 }
 

@@ -84,6 +84,7 @@ class ReplicaCore final : public LeaderOwner {
 
   // The epoch of its term; nullopt: it does not lead.
   std::optional<Epoch> reign() const;
+  bool has_leader_lease() const;
   void set_call_load(std::function<CallLoad()> calls, std::function<std::string_view()> cause) {
     calls_ = std::move(calls);
     wait_cause_ = std::move(cause);

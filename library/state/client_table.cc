@@ -112,24 +112,31 @@ Error out_of_order(const SubmissionId& id, std::uint64_t next) {
 }
 
 std::uint64_t ClientTable::last_number(Uuid client) const {
-  if (keys_.find(client)) return 1;
+  if (keys_.find(client) || keys_.find_lapsed(client)) return 1;
   const auto known = clients_.find(client);
   return known == clients_.end() ? 0 : known->second.ring->last;
 }
 
+Result<Committed> ClientTable::repeat_of(Bytes record, RequestDigest digest) const {
+  return answer_in(record, digest).and_then([this](Committed first) {
+    return large_.complete(std::move(first));
+  });
+}
+
+std::optional<Result<Committed>> ClientTable::answer_unlogged(const SubmissionId& id,
+                                                              RequestDigest digest) const {
+  const std::optional<Bytes> lapsed = is_key(id) ? keys_.find_lapsed(id.client.id) : std::nullopt;
+  return lapsed ? repeat_of(*lapsed, digest) : answer(id, digest);
+}
+
 std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id,
                                                      RequestDigest digest) const {
-  const auto repeat = [&](Bytes record) {
-    return answer_in(record, digest).and_then([this](Committed first) {
-      return large_.complete(std::move(first));
-    });
-  };
   if (const std::optional<Bytes> record = is_key(id) ? keys_.find(id.client.id) : std::nullopt)
-    return repeat(*record);
+    return repeat_of(*record, digest);
   const auto client = clients_.find(id.client.id);
   const bool is_known = client != clients_.end();
   const std::uint64_t next = is_known ? client->second.ring->last + 1 : 1;
-  // A client over HTTP does not tell its age. Its number shows that it has written before.
+  // A client over HTTP need not tell its age. Its number shows that it has written before.
   const bool may_be_forgotten = id.client.born < floor_ || (id.client.born.value == kTxidMax &&
                                                             id.number > 1 && floor_.value > 0);
   if (!is_known && may_be_forgotten)
@@ -141,7 +148,7 @@ std::optional<Result<Committed>> ClientTable::answer(const SubmissionId& id,
   if (id.number == next) return std::nullopt;
   if (id.number > next) return fail(out_of_order(id, next));
   if (const std::string* record = is_known ? record_in(*client->second.ring, id.number) : nullptr)
-    return repeat(as_bytes(*record));
+    return repeat_of(as_bytes(*record), digest);
   return fail(ErrorCode::kExpired,
               fmt::format("it took effect before: it is number {} of its client, which has come to "
                           "number {}; only the last {} answers are kept",
@@ -163,8 +170,11 @@ void ClientTable::note_skipped(const SubmissionId& id, TxId txid, const std::str
 
 void ClientTable::expire_keys(std::uint64_t wall_us) {
   constexpr int kKeysAtOnce = 8;
+  keys_.pass_transaction(wall_us);
+  for (int count = 0; count < kKeysAtOnce; ++count)
+    if (!keys_.lapse_one(wall_us)) break;
   for (int count = 0; count < kKeysAtOnce; ++count) {
-    const std::optional<TxId> expired = keys_.expire_one(wall_us);
+    const std::optional<TxId> expired = keys_.forget_one();
     if (!expired) return;
     large_.erase(*expired);
   }

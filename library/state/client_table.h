@@ -87,9 +87,12 @@ class ClientTable {
   // In the order of the clients, after a ring with the floor.
   using Frozen = std::shared_ptr<const std::vector<std::shared_ptr<const Ring>>>;
 
-  // What the submitter hears without the state machine; nullopt: the transaction is its client's
-  // next one, and takes effect.
+  // What the submitter of a logged transaction hears without the state machine; nullopt: the
+  // transaction is its client's next one, and takes effect.
   std::optional<Result<Committed>> answer(const SubmissionId& id, RequestDigest digest = {}) const;
+  // The same for a leader, before the transaction is in the log. A lapsed key counts too.
+  std::optional<Result<Committed>> answer_unlogged(const SubmissionId& id,
+                                                   RequestDigest digest) const;
 
   // What feature version 6 adds to an answer. Before that version all of it is 0.
   struct Request {
@@ -130,6 +133,7 @@ class ClientTable {
     std::list<Uuid>::iterator age;
   };
 
+  Result<Committed> repeat_of(Bytes record, RequestDigest digest) const;
   void put(const SubmissionId& id, TxId txid, std::uint32_t flags, const Reply& reply,
            Request request);
   std::string& place_of(Ring& ring, std::uint64_t number);

@@ -241,6 +241,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   if (std::uint64_t& time = detail::MachineHooks::of(machine_).wall_us;
       time == 0 && program_.has_transactions())
     time = record.wall_us();
+  clients_.keys().pass_record(record.wall_us(), record.epoch());
   if (kind == FrameKind::kSkip) {
     later_.pass({decode_skip(record.bytes()).value_or(Skip()), txid});
     return true;

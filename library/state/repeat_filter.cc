@@ -33,7 +33,7 @@ struct RepeatFilter::Left {
   bool is_refused() const { return answer && !*answer && !has_used_number(answer->error()); }
   void tell() {
     if (const auto there = table.lock(); there != nullptr && !answer)
-      answer = there->clients.answer(request.id, request.digest);
+      answer = there->clients.answer_unlogged(request.id, request.digest);
     const Flag repeat(queue->tells_repeat);
     if (answer) return complete_with(*done, *std::move(answer));
     (*done)(fail(ErrorCode::kOutcomeUnknown,
@@ -52,7 +52,7 @@ bool RepeatFilter::leaves_out(const SubmitQueue::Numbered& one, const Error* unf
   const SubmissionId& id = one.id;
   const auto framed = framed_.find(id.client.id);
   if (framed == framed_.end()) {
-    answer = table_->clients.answer(id, one.digest);
+    answer = table_->clients.answer_unlogged(id, one.digest);
     const bool is_unused = !answer || (!*answer && !has_used_number(answer->error()));
     if (unfit != nullptr && is_unused) answer = fail(*unfit);
     if (!answer && is_key(id) && table_->clients.keys().is_full(clock_.wall_us()))

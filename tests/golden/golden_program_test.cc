@@ -244,6 +244,15 @@ TEST_F(GoldenProgram, level_6_has_names_checksums_keys_and_a_skip) {
   EXPECT_THAT(Engine::open(options_, changed).error().text(), HasSubstr("\"items\""));
 }
 
+TEST_F(GoldenProgram, a_lapsed_key_of_an_image_answers_its_repeat) {
+  copy("lapsed_keys1");
+  crew::Crew state;
+  const auto engine = Engine::open(options_, state).value();
+  EXPECT_EQ(engine->status().recovery.image_txid, TxId{10});
+  const SubmissionId key{{Uuid{7, 7}, kBirthOfKey}, 1};
+  EXPECT_EQ(engine->submit(key, crew::request("put", "a", 1)).get().value().txid, TxId{4});
+}
+
 TEST_F(GoldenProgram, the_repeats_in_a_log_of_0_2_0_count_once_for_all_readers) {
   copy("5b8f2dd/repeats");
   varve::testing::ObservatoryWorld viewers;
