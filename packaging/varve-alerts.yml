@@ -66,6 +66,12 @@ groups:
         annotations:
           summary: "apply() has thrown at {{ $labels.replica }}, which has refused the transaction"
           description: The program has a bug. The log of that replica has the exception.
+      - alert: VarveKeyTableFills
+        expr: varve_replica_key_table_ratio >= 0.75 and on (job, instance) varve_replica_active == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The table of idempotency keys at {{ $labels.instance }} is nearly full"
+          description: A full table refuses each new key. Let the busiest HTTP clients number their writes.
       - alert: VarveLeaderChangesOften
         expr: max by (job, journal) (changes(varve_journal_last_writer_epoch[15m])) > 5
         labels: {severity: warning}

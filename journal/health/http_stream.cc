@@ -34,9 +34,9 @@ tl::unexpected<Error> body_is_too_large() {
               fmt::format("body: expected at most {} bytes", kHttpBodyBytesMax));
 }
 
-bool asks_to_close(std::string options) {
+bool has_option(std::string options, std::string_view wanted) {
   for (char& c : options) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return options.find("close") != std::string::npos;
+  return options.contains(wanted);
 }
 
 std::string_view reason_phrase(unsigned status) {
@@ -62,6 +62,8 @@ struct HttpHeaderNames {
   kj::HttpHeaderTable::Builder builder;
   kj::HttpHeaderId client = builder.add("Varve-Client");
   kj::HttpHeaderId number = builder.add("Varve-Number");
+  kj::HttpHeaderId since = builder.add("Varve-Since");
+  kj::HttpHeaderId heartbeats = builder.add("Varve-Heartbeats");
   kj::HttpHeaderId key = builder.add("Idempotency-Key");
   kj::HttpHeaderId journal = builder.add("Varve-Journal");
   kj::HttpHeaderId lineage = builder.add("Varve-Lineage");
@@ -106,6 +108,7 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.host = field(kj::HttpHeaderId::HOST);
   head.client = guard(names.client);
   head.number = guard(names.number);
+  head.since = guard(names.since);
   head.idempotency_key = guard(names.key);
   head.journal = guard(names.journal);
   head.lineage = guard(names.lineage);
@@ -114,9 +117,11 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.awaits_continue = !is_old && field(names.expect);
   const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);
   const auto coding = field(kj::HttpHeaderId::TRANSFER_ENCODING);
+  const std::string options = field(kj::HttpHeaderId::CONNECTION).value_or("");
+  // A proxy may take an interim response for the final one. No proxy passes Connection on.
+  if (!is_old && has_option(options, "varve-heartbeats")) head.heartbeats = field(names.heartbeats);
   // With both of these a proxy may see another end of the request (RFC 9112, 6.1).
-  head.is_last = is_old || (length && coding) ||
-                 asks_to_close(field(kj::HttpHeaderId::CONNECTION).value_or(""));
+  head.is_last = is_old || (length && coding) || has_option(options, "close");
   if (coding) return head;                          // HeadRules allows only chunked
   const std::string digits = length.value_or("0");  // HeadRules allows only digits
   const char* const end = digits.data() + digits.size();
@@ -253,7 +258,7 @@ Task<Result<std::string>> HttpStream::read_body(const HttpHead& head, MemoryShar
   const std::uint64_t size = head.body_bytes.value_or(0);
   if (size > kHttpBodyBytesMax) co_return body_is_too_large();
   if (share != nullptr && !share->resize(size)) co_return fail(too_many_bytes_under_way());
-  if (head.awaits_continue) co_await stream_->write(kHttpContinue.data(), kHttpContinue.size());
+  if (head.awaits_continue) co_await send_continue();
   std::string body;
   if (share != nullptr) body.reserve(size);
   if (head.body_bytes) {
@@ -263,6 +268,10 @@ Task<Result<std::string>> HttpStream::read_body(const HttpHead& head, MemoryShar
   }
   is_in_request_ = false;
   co_return body;
+}
+
+kj::Promise<void> HttpStream::send_continue() {
+  return stream_->write(kHttpContinue.data(), kHttpContinue.size());
 }
 
 kj::Promise<void> HttpStream::send(HttpResponse response) {

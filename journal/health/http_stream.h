@@ -68,7 +68,9 @@ struct HttpHead {
   std::optional<std::string> host;
   std::optional<std::string> client;
   std::optional<std::string> number;
+  std::optional<std::string> since;
   std::optional<std::string> idempotency_key;
+  std::optional<std::string> heartbeats;  // only of a direct peer
   std::optional<std::string> journal;
   std::optional<std::string> lineage;
   bool has_origin = false;
@@ -99,6 +101,8 @@ class HttpStream {
   bool is_at_end() const { return is_last_ || is_in_request_; }
   void end_after_response() { is_last_ = true; }
   kj::Promise<void> send(HttpResponse response);
+  // An interim response. No other write may begin until it ends.
+  kj::Promise<void> send_continue();
   // Ends the output, and drops input until the client closes. Unread input would cause a reset,
   // which may destroy the last response.
   Task<void> finish();

@@ -132,6 +132,7 @@ void Querier::send() {
       continue;
     }
     open.connection = replicas[*index].connection;
+    open.sending = ++sends_;
     // choose() needs the standbys' heartbeats to learn how far they are.
     if (replicas[*index].standing.reign.value == 0 ||
         (open.query.wanted && std::holds_alternative<AtLeast>(*open.query.wanted)))
@@ -151,13 +152,25 @@ void Querier::send() {
 void Querier::pause(std::uint64_t number) {
   open_.at(number).tried.clear();
   pausing_.insert(number);
-  lines_.try_other_replicas();
+  // The earliest query of a pause decides, so a crowd of refusals costs one search.
+  if (const Open& open = open_.at(number); !pause_runs_ || open.sending < earliest_paused_) {
+    earliest_paused_ = open.sending;
+    if (!has_overtaken(open)) lines_.try_other_replicas();
+  }
   if (std::exchange(pause_runs_, true)) return;
   tasks_.add(seams_.clock.after(pauses_.next()).then([this] {
     pause_runs_ = false;
     unsent_.merge(pausing_);
     send();
   }));
+}
+
+// A replica that refuses a query before it answers an earlier one is busy with that earlier query.
+// A new connection would run the earlier query a second time (Q18).
+bool Querier::has_overtaken(const Open& refused) const {
+  return std::ranges::any_of(open_, [&refused](const auto& one) {
+    return one.second.connection != 0 && one.second.sending < refused.sending;
+  });
 }
 
 void Querier::on_answers(submit_wire::QueryAnswers answers) {
@@ -174,7 +187,8 @@ void Querier::on_answers(submit_wire::QueryAnswers answers) {
 
 void Querier::take_back(Opens::iterator open, std::string problem) {
   CHECK(open->second.connection != 0, open->first);
-  if (open->second.query.is_of_client) return finish(open, fail(ErrorCode::kBusy, problem));
+  if (open->second.query.is_of_client || outlasts_patience(open->second))
+    return finish(open, fail(ErrorCode::kBusy, problem));
   open->second.tried.push_back(std::exchange(open->second.connection, 0));
   open->second.problem = std::move(problem);
   unsent_.insert(open->first);
@@ -190,21 +204,38 @@ void Querier::finish(Opens::iterator open, Result<Answer> answer) {
   done(std::move(answer));
 }
 
+// A peer would repeat its call after an error, while the leader still runs that call (Q18). The
+// leader's query_time_max, or the end of the connection, ends the wait.
+bool Querier::outlasts_patience(const Open& open) const {
+  return open.connection != 0 && (open.query.is_of_client || open.query.is_of_peer) &&
+         seams_.clock.now() >= open.since + patience_;
+}
+
 void Querier::watch_patience() {
-  if (timer_runs_ || open_.empty()) return;
+  if (timer_runs_) return;
+  const auto oldest = std::ranges::find_if_not(
+      open_, [this](const auto& one) { return outlasts_patience(one.second); });
+  if (oldest == open_.end()) return;
   timer_runs_ = true;
-  const std::chrono::nanoseconds until = open_.begin()->second.since + patience_;
+  const std::chrono::nanoseconds until = oldest->second.since + patience_;
   tasks_.add(seams_.clock.after(until - seams_.clock.now()).then([this] {
     timer_runs_ = false;
-    while (!open_.empty() && seams_.clock.now() >= open_.begin()->second.since + patience_)
-      finish(open_.begin(),
-             fail(ErrorCode::kBusy, fmt::format("no answer to a {} within {} ms: {}",
-                                                is_for_calls_ ? "call" : "query",
-                                                patience_ / std::chrono::milliseconds(1),
-                                                what_is_wrong(open_.begin()->second))));
+    fail_late_queries();
     send();
     watch_patience();
   }));
+}
+
+void Querier::fail_late_queries() {
+  auto next = open_.begin();
+  while (next != open_.end() && seams_.clock.now() >= next->second.since + patience_) {
+    const auto late = next++;
+    if (outlasts_patience(late->second)) continue;
+    finish(late, fail(ErrorCode::kBusy, fmt::format("no answer to a {} within {} ms: {}",
+                                                    is_for_calls_ ? "call" : "query",
+                                                    patience_ / std::chrono::milliseconds(1),
+                                                    what_is_wrong(late->second))));
+  }
 }
 
 std::string Querier::what_is_wrong(const Open& open) const {

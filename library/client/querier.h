@@ -47,6 +47,7 @@ class Querier {
     std::uint64_t connection = 0;        // on which the query is in flight; 0: none
     std::vector<std::uint64_t> tried{};  // the connections tried since the last backoff
     std::string problem{};               // why the last attempt failed
+    std::uint64_t sending = 0;           // the count of all sends at its last send
   };
   using Opens = std::map<std::uint64_t, Open>;
   using Replicas = std::vector<ReplicaConnections::Leading>;
@@ -56,11 +57,14 @@ class Querier {
   Replicas able_replicas() const;
   std::optional<std::size_t> choose(const Replicas& replicas, const Open& open) const;
   void pause(std::uint64_t number);
+  bool has_overtaken(const Open& refused) const;
   void on_answers(submit_wire::QueryAnswers answers);
   void take_back(Opens::iterator open, std::string problem);
   void finish(Opens::iterator open, Result<Answer> answer);
   void tell_waiting();
+  bool outlasts_patience(const Open& open) const;
   void watch_patience();
+  void fail_late_queries();
   std::string what_is_wrong(const Open& open) const;
 
   Seams seams_;
@@ -78,6 +82,8 @@ class Querier {
   std::set<std::uint64_t> unsent_;
   std::set<std::uint64_t> pausing_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t sends_ = 0;
+  std::uint64_t earliest_paused_ = 0;  // the lowest `sending` in pausing_
   Backoff pauses_;
   bool pause_runs_ = false;
   bool timer_runs_ = false;

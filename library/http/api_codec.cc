@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -43,8 +44,29 @@ Result<void> take_parameter(std::string_view name, std::string_view value, ApiRe
   return ok();
 }
 
-// Each certificate has its own clients, so no peer can use up the numbers of another one. A request
-// does not say how old its client is, so number 1 of a forgotten client counts as a new one.
+Result<void> take_heartbeats(std::string_view value, ApiRequest& request) {
+  constexpr std::uint32_t kIntervalMsMin = 10;
+  const std::size_t comma = value.find(',');
+  const auto interval_ms = number_from_text<std::uint32_t>(value.substr(0, comma));
+  const auto count = number_from_text<std::uint32_t>(value.substr(comma + 1));
+  if (comma == std::string_view::npos || !interval_ms || !count)
+    return bad_field("Varve-Heartbeats", "an interval in milliseconds, a comma, and a count");
+  request.heartbeat_interval = std::chrono::milliseconds(std::max(*interval_ms, kIntervalMsMin));
+  request.heartbeats = *count;
+  return ok();
+}
+
+// The txid after which the write can have taken effect (U26). Without that txid, number 1 of a
+// forgotten client counts as new.
+Result<TxId> birth_in(const ApiInput& input) {
+  if (!input.since) return TxId{kTxidMax};
+  if (*input.since == "now") return input.applied;
+  const std::optional<std::uint64_t> txid = number_from_text<std::uint64_t>(*input.since);
+  if (!txid || *txid >= kBirthOfKey.value) return bad_field("Varve-Since", "a txid, or now");
+  return TxId{*txid};
+}
+
+// Each certificate has its own clients, so no peer can use up the numbers of another one.
 Result<SubmissionId> id_in(const ApiInput& input) {
   if (input.key) return bad_field("Idempotency-Key", "either this header, or a client's number");
   if (!input.client || input.client->empty() || input.client->size() > kApiClientBytesMax)
@@ -52,8 +74,9 @@ Result<SubmissionId> id_in(const ApiInput& input) {
   const std::uint64_t number =
       number_from_text<std::uint64_t>(input.number.value_or("")).value_or(0);
   if (number == 0) return bad_field("Varve-Number", "the number of this client's write, from 1");
+  ASSIGN_OR_RETURN(const TxId born, birth_in(input));
   const Digest client = digest_of(as_bytes(fmt::format("{}\n{}", input.peer, *input.client)));
-  return SubmissionId{{Uuid{client.low | 1U, client.high}, TxId{kTxidMax}}, number};
+  return SubmissionId{{Uuid{client.low | 1U, client.high}, born}, number};
 }
 
 // Each certificate has its own keys too. The header's draft has the key in quotes, and most clients
@@ -174,7 +197,10 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
     if (input.route != ApiRoute::kQuery) return bad_field(name, "no parameter on this route");
     TRY(take_parameter(name, pair.substr(std::min(pair.size(), name.size() + 1)), request));
   }
-  if (input.route == ApiRoute::kSubmit && (input.client || input.number)) {
+  // A repeated write does not run twice, so a writer may leave a slow replica at once.
+  if (input.heartbeats && input.route != ApiRoute::kSubmit)
+    TRY(take_heartbeats(*input.heartbeats, request));
+  if (input.route == ApiRoute::kSubmit && (input.client || input.number || input.since)) {
     ASSIGN_OR_RETURN(request.id, id_in(input));
   } else if (input.route == ApiRoute::kSubmit && input.key) {
     ASSIGN_OR_RETURN(request.id, id_of_key(input));

@@ -49,7 +49,10 @@ struct ApiInput {
   std::optional<std::string_view> number;  // Varve-Number
   std::string_view peer;                   // the name in the certificate
   std::string_view body;
-  std::optional<std::string_view> key{};  // Idempotency-Key
+  std::optional<std::string_view> key{};         // Idempotency-Key
+  std::optional<std::string_view> since{};       // Varve-Since
+  std::optional<std::string_view> heartbeats{};  // Varve-Heartbeats
+  TxId applied{};                                // by this replica
 };
 
 struct ApiRequest {
@@ -60,6 +63,9 @@ struct ApiRequest {
   Freshness wanted;
   std::uint64_t tag = 0;  // 0: it does not wait
   std::chrono::seconds wait{kApiWaitSeconds};
+  // The interim responses that the client wants while a query or a call runs.
+  std::chrono::milliseconds heartbeat_interval{0};
+  std::uint32_t heartbeats = 0;
 };
 
 struct ApiAnswer : Answer {

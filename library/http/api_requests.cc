@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -70,12 +71,19 @@ Task<Result<ApiAnswer>> ApiRequests::await(std::chrono::seconds timeout, ErrorCo
   co_return fail(ErrorCode::kBusy, "the leader refuses this replica: " + answer.error().text());
 }
 
+// A client repeats its request after a timeout, so a run must meet query_time_max first (Q18).
+std::chrono::seconds ApiRequests::timeout_of_run() const {
+  constexpr std::chrono::seconds kBesideRun{20};
+  return std::max(kApiAnswerTimeout,
+                  std::chrono::ceil<std::chrono::seconds>(shared_.query_time_max) + kBesideRun);
+}
+
 kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest& request) {
   if (route == ApiRoute::kSubmit && !shared_.writers_line.taken() && takes_write())
     return submit(request);
   if (route == ApiRoute::kSubmit) return submit_later(request);
   if (route == ApiRoute::kQuery) return read(request);
-  return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
+  return await(timeout_of_run(), ErrorCode::kOutcomeUnknown, [&](Done done) {
     replica_.queries.add({.question = request.bytes,
                           .wanted = Latest(),
                           .done = within_room(route, std::make_shared<Claim>(), std::move(done)),
@@ -149,14 +157,14 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
                           .caller = request.peer,
                           .is_of_peer = true});
   };
-  Result<ApiAnswer> answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
+  Result<ApiAnswer> answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);
   const std::chrono::nanoseconds until = clock_.now() + kApiAnswerRoomTimeout;
   while (failed_with(answer, kApiNoRoom) && clock_.now() < until) {
     kj::Promise<AnswerRoom::Share> late =
         clock_.after(until - clock_.now()).then([] { return AnswerRoom::Share(); });
     claim->reserved = co_await late.exclusiveJoin(reserve_room(claim->wanted_bytes));
     if (claim->reserved == nullptr) break;
-    answer = co_await await(kApiAnswerTimeout, ErrorCode::kBusy, run_once);
+    answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);
   }
   co_return answer;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -36,6 +37,7 @@ class ApiRequests {
     const ReplicaEntries replica;
     const AnswerRoom room_of_queries;
     const AnswerRoom room_of_writers;
+    const std::chrono::milliseconds query_time_max;
     // That the replica has, also of clients that have left. Its loop counts them down.
     const std::shared_ptr<std::atomic<std::size_t>> writes =
         std::make_shared<std::atomic<std::size_t>>(0);
@@ -67,6 +69,7 @@ class ApiRequests {
   // Resolves with the first result that `start`'s completion gets on the loop, or with `late`.
   Task<Result<ApiAnswer>> await(std::chrono::seconds timeout, ErrorCode late,
                                 const std::function<void(Done)>& start);
+  std::chrono::seconds timeout_of_run() const;
   QueryCompletion within_room(ApiRoute route, std::shared_ptr<Claim> claim, Done done) const;
   Task<Result<ApiAnswer>> query(const ApiRequest& request, Freshness wanted);
   kj::Promise<Result<ApiAnswer>> wait_for_change(const ApiRequest& request);

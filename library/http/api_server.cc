@@ -19,8 +19,10 @@
 #include "journal/health/http_stream.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
+#include "library/http/api_heartbeats.h"
 #include "library/port/io_port.h"
 #include "library/port/port_peer.h"
+#include "library/state/idempotency_keys.h"
 
 namespace varve {
 namespace {
@@ -87,6 +89,7 @@ class ApiServer::OnThread final : public IoPort::Part {
         thread_(link->thread()),
         clock_(link->clock()),
         requests_(all_.requests, link),
+        heartbeats_(link, shared_),
         roles_(std::move(roles)),
         worker_(server.threads_.loop_of(thread_).mailbox(),
                 {.name = "varve-json-", .starts_empty = true}) {}
@@ -218,6 +221,11 @@ class ApiServer::OnThread final : public IoPort::Part {
       ++counts_.responses[{route, response.status}];
     }
     response.headers += journal.headers();
+    // A stale txid would make a new client look like a forgotten client (U26).
+    if (peer.rights().write && shared_.is_current)
+      response.headers += fmt::format("Varve-Applied: {}\r\n", shared_.applied.load());
+    // Behind a balancer, only a new connection leads to another replica (U17).
+    if (response.status == 503 || response.status == 504) stream.end_after_response();
     peer.deadline = clock_.now() + (kApiTransferTimeout * (1 + (response.content().size() >> 20U)));
     peer.is_sending = true;
     kj::Promise<void> sending = stream.send(std::move(response));
@@ -295,8 +303,16 @@ class ApiServer::OnThread final : public IoPort::Part {
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
     if (early) co_return tl::unexpected(*std::move(early));
     if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
-    const ApiInput input{route, head.parameters,     head.client, head.number, peer.rights().name,
-                         *body, head.idempotency_key};
+    const ApiInput input{.route = route,
+                         .parameters = head.parameters,
+                         .client = head.client,
+                         .number = head.number,
+                         .peer = peer.rights().name,
+                         .body = *body,
+                         .key = head.idempotency_key,
+                         .since = head.since,
+                         .heartbeats = head.heartbeats,
+                         .applied = TxId{shared_.applied}};
     Result<ApiRequest> request;
     const auto on_worker = [&] { request = codec_in(codec_of_worker_).decode(input); };
     if (body->size() <= kApiInlineBytesMax)
@@ -320,7 +336,10 @@ class ApiServer::OnThread final : public IoPort::Part {
     peer.is_busy = true;
     KJ_DEFER(peer.is_busy = false);
     if (route == ApiRoute::kCall && limits_.open() > kApiFleetConnections) co_await next_tick();
-    co_return co_await run(peer, stream, route, *request);
+    kj::Promise<ApiResponse> running = run(peer, stream, route, *request);
+    if (request->heartbeats > 0)
+      running = heartbeats_.send_during(kj::mv(running), stream, route, *request);
+    co_return co_await kj::mv(running);
   }
 
   ApiResponse too_many_waits() const {
@@ -341,7 +360,6 @@ class ApiServer::OnThread final : public IoPort::Part {
     return running.then([this, &peer, &stream, route,
                          &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
       if (!result) result = fail(peer.shown(result.error()));
-      if (!result && result.error().code() == ErrorCode::kClosed) stream.end_after_response();
       if (!result || !result->large)
         return codec().encode(route, std::move(result), request.id.has_value());
       if (result->large->answer.reply.data.size() <= kApiInlineBytesMax)
@@ -399,6 +417,7 @@ class ApiServer::OnThread final : public IoPort::Part {
   ConnectionLimits& limits_ = *all_.limits;
   Shared::Counts& counts_ = all_.counts.at(thread_);
   ApiRequests requests_;
+  ApiHeartbeats heartbeats_;
   PeerRoles roles_;
   std::optional<ApiCodec> codec_;
   std::optional<ApiCodec> codec_of_worker_;
@@ -425,10 +444,11 @@ Result<std::unique_ptr<ApiServer>> ApiServer::start(Options options, RealIoThrea
 ApiServer::ApiServer(Options options, RealIoThreads& threads, ReplicaEntries replica)
     : options_(std::move(options)),
       threads_(threads),
-      shared_(new Shared{{replica, AnswerRoom::of_queries(options_.answer_bytes_max),
-                          AnswerRoom::of_effects(options_.answer_bytes_max)},
-                         std::vector<Shared::Counts>(threads.count()),
-                         PeerLogs(options_.log)}) {}
+      shared_(new Shared{
+          {replica, AnswerRoom::of_queries(options_.answer_bytes_max),
+           AnswerRoom::of_effects(options_.answer_bytes_max), options_.shared->query_time_max},
+          std::vector<Shared::Counts>(threads.count()),
+          PeerLogs(options_.log)}) {}
 
 ApiServer::~ApiServer() noexcept {
   stop();
@@ -482,6 +502,9 @@ std::string ApiServer::metrics() const {
              "Connections at replica.api that failed in the handshake, came from a refused user, "
              "or found no room.");
   out.sample({}, shared_->refused_connections.load());
+  out.family("varve_replica_key_table_ratio", "gauge",
+             "How full the table of idempotency keys is; at 1 the leader refuses new keys.");
+  out.sample({}, static_cast<double>(options_.shared->key_table_bytes) / kKeyTableBytesMax);
   return out.text();
 }
 

@@ -114,7 +114,9 @@ class OpenApiWriter {
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiClientBytesMax)); });
       parameter("Varve-Number", "header", "Counts that client's writes. Each takes effect once.",
                 [&] { integer(1, kExactMax); });
-      parameter("Idempotency-Key", "header", "Instead of these two: a random name of this write.",
+      parameter("Varve-Since", "header", "A Varve-Applied from before this write's first attempt.",
+                [&] { text("^([0-9]{1,15}|now)$"); });
+      parameter("Idempotency-Key", "header", "Instead of a number: a random name of this write.",
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiKeyBytesMax)); });
     } else if (which == ApiRoute::kQuery) {
       parameter("at_least", "query", "A state with this txid is new enough.",
@@ -137,6 +139,7 @@ class OpenApiWriter {
     object("headers", [&] {
       header("Varve-Journal", "string", "The journal's namespace. A restore changes it.");
       header("Varve-Lineage", "integer", "Rises when a repair gives up transactions.");
+      header("Varve-Applied", "integer", "For a writer: a txid that is committed.");
       if (may_repeat)
         header("Varve-Repeat", "boolean",
                "An earlier request has used this number, and got this reply.");

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <mutex>
 
@@ -81,6 +82,13 @@ struct SharedWithHttp {
   DescriptorPool descriptors;
   Uuid namespace_id{};                     // of the journal; set before the port opens
   std::atomic<std::uint64_t> lineage = 0;  // rises if the replica reopens a repaired journal
+  std::atomic<std::uint64_t> applied = 0;  // the replica's last txid
+  std::atomic<bool> is_current = false;    // the replica leads, or follows the journal
+  std::atomic<std::uint64_t> key_table_bytes = 0;
+  // The replica sets these two before the port opens. Only its loop calls the function,
+  // which is empty when the replica has ended.
+  std::chrono::milliseconds query_time_max{0};
+  std::function<bool()> can_answer_calls{};
 };
 
 }  // namespace varve

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "base/tick.h"
+#include "library/replica/http_facts.h"
 
 namespace varve {
 namespace {
@@ -38,15 +39,16 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); },
                 [this] { return core_.is_loading(); }},
                options_.queries),
-      ground_{
-          .standing = [this] { return standing(); },
-          .remembered = [this](const SubmissionId& id,
-                               RequestDigest digest) { return core_.clients().answer(id, digest); },
-          .queue = choose_leader_queue(),
-          .queries = *this,
-          .machine = machine,
-          .named_replicas = options_.replicas,
-          .passes_calls = options_.forward},
+      ground_{.standing = [this] { return standing(); },
+              .remembered =
+                  [this](const SubmissionId& id, RequestDigest digest) {
+                    return core_.clients().answer_unlogged(id, digest);
+                  },
+              .queue = choose_leader_queue(),
+              .queries = *this,
+              .machine = machine,
+              .named_replicas = options_.replicas,
+              .passes_calls = options_.forward},
       core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
@@ -132,6 +134,12 @@ Task<Result<void>> ServingReplica::start() {
   else
     election_.begin_reports(core_.opened());
   core_.begin_following([this](TxId txid) { return election_.members_ahead_of(txid); });
+  if (options_.http != nullptr) {
+    options_.http->query_time_max = options_.queries.time_max;
+    tasks_.add(keep_http_informed(*options_.http, seams_.clock, core_, election_, [this] {
+      return lines_.get() != nullptr && lines_->knowledge().hears_leader;
+    }));
+  }
   co_return ok();
 }
 

@@ -151,6 +151,10 @@ class WithSchema(ClusterTest):
             self.refused(self.link().ask("submit", job(), "Varve-Number:"), 400, "Varve-Client")
             both = ("Idempotency-Key: 1", *numbered(str(uuid.uuid4()), 1))
             self.refused(self.link().ask("submit", job(), *both), 400, "Idempotency-Key")
+            self.refused(self.link().ask("submit", job(), "Varve-Since: 1"), 400, "Varve-Client")
+            for since in ("", "-1", "then", 2**64 - 1):
+                lines = (f"Varve-Since: {since}", *numbered(uuid.uuid4(), 1))
+                self.refused(self.link().ask("submit", job(), *lines), 400, "Varve-Since")
 
     def test_each_certificate_has_its_own_numbers(self):
         with self.new_jobs(2):
@@ -597,25 +601,47 @@ class WithoutSchema(ClusterTest):
         self.ok(link.ask("submit", b"first", *numbered(client, 1)))
         self.cluster.kill(*HOSTS[1:])
         unknown = link.ask("submit", b"second", *numbered(client, 2))
+        refusal = (reader := self.link()).ask("query", b"")
         self.cluster.start(*HOSTS[1:])
         self.cluster.leader()
+        self.assertEqual((refusal.status, refusal.headers["Connection"]), (503, "close"))
+        self.assertTrue(reader.ends())
+        self.assertNotIn("Varve-Applied", refusal.headers)
         self.assertEqual((unknown.status, unknown["may_have_taken_effect"]), (504, True))
+        self.assertTrue(link.ends())
         self.ok(self.link().ask("submit", b"second", *numbered(client, 2)))
         self.assertEqual(self.link().ask("query", b"").body, b"second")
 
     def test_a_replica_that_the_leader_refuses_does_not_blame_its_client(self):
         leader = self.cluster.leader()
         standby, file = next(host for host in HOSTS if host != leader), self.cluster.file_of(leader)
-        text, link = file.read_text(), self.link(host=standby)
+        text = file.read_text()
+
+        def ask(route):
+            with (link := self.link(host=standby)).socket:
+                return link.ask(route, b"x")
+
         node, title, replica = text.partition("[replica]")
         file.write_text(node + title + replica.replace(f'"{standby}", ', ""))
         try:
-            eventually(lambda: link.ask("submit", b"x").status not in (200, 504))
-            self.refused(link.ask("submit", b"x"), 503, "the leader refuses this replica")
-            self.assertEqual(link.ask("call", b"x").status, 504)
+            eventually(lambda: ask("submit").status not in (200, 504))
+            self.refused(ask("submit"), 503, "the leader refuses this replica")
+            self.assertEqual(ask("call").status, 504)
         finally:
             file.write_text(text)
-            eventually(lambda: link.ask("submit", b"x").status == 200)
+            eventually(lambda: ask("submit").status == 200)
+
+    def test_only_a_direct_peer_gets_the_heartbeats_that_it_asks_for(self):
+        def heartbeats(*lines):
+            link = self.link().send("query", b"sleep 1000", *lines)
+            return b"".join(iter(lambda: link.socket.recv(4096), b"")).count(b" 100 Continue")
+
+        direct = "Connection: Varve-Heartbeats, close"
+        self.assertEqual(heartbeats(direct, "Varve-Heartbeats: 10,2"), 2)
+        self.assertEqual(heartbeats("Connection: close", "Varve-Heartbeats: 10,2"), 0)
+        for value in ("10", "10,", "-1,2", "1,2,3"):
+            self.refused(self.link().ask("query", b"", direct, f"Varve-Heartbeats: {value}"), 400,
+                         "Varve-Heartbeats")
 
     def test_the_port_is_closed_without_the_key(self):
         self.assertRaises(ConnectionRefusedError, self.link, host=HOSTS[2])

@@ -1,12 +1,15 @@
 // A program without a schema. Its state is its last transaction, and a call gets its own bytes
 // back. It refuses all writes while the file "paused" exists. The question "mine" gets the lines
-// that begin with its caller's name, and "bytes N" gets that many bytes.
+// that begin with its caller's name, and "bytes N" gets that many bytes. The question or call
+// "sleep N" prints itself, and takes that many milliseconds.
+#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <iostream>
 #include <memory>
 #include <sstream>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "varve/calls.h"
@@ -18,6 +21,12 @@ std::string text_of(varve::Bytes bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+void sleep_if_asked(const std::string& text) {
+  if (!text.starts_with("sleep ")) return;
+  std::cerr << text + "\n";
+  std::this_thread::sleep_for(std::chrono::milliseconds(std::stoul(text.substr(6))));
+}
+
 class LastTransaction : public varve::StateMachine {
  public:
   varve::SchemaInfo schema() const override { return {.name = "last"}; }
@@ -27,6 +36,7 @@ class LastTransaction : public varve::StateMachine {
   }
   varve::Result<varve::Reply> query(const varve::StateView& view,
                                     varve::Bytes question) const override {
+    sleep_if_asked(text_of(question));
     const std::string& bytes = static_cast<const Last&>(view).bytes;
     if (const std::string text = text_of(question); text.starts_with("bytes "))
       return varve::Reply{.data = std::string(std::stoul(text.substr(6)), 'x')};
@@ -72,7 +82,10 @@ class LastTransaction : public varve::StateMachine {
                                    return varve::fail(varve::ErrorCode::kBusy, "paused");
                                  return {};
                                }};
-  varve::Calls<> echo_{*this, [](auto&, auto bytes) { return varve::Reply{0, text_of(bytes)}; }};
+  varve::Calls<> echo_{*this, [](auto&, auto bytes) {
+                         sleep_if_asked(text_of(bytes));
+                         return varve::Reply{0, text_of(bytes)};
+                       }};
 };
 
 }  // namespace

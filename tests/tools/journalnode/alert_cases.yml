@@ -95,6 +95,8 @@ tests:
       - {series: varve_journal_node_ready, values: 0x30}
       - {series: varve_journal_node_silent_members, values: 1x30}
       - {series: varve_replica_skipped_transactions_total, values: 0x9 1x20}
+      - {series: 'varve_replica_key_table_ratio{instance="keys"}', values: 0.8x30}
+      - {series: 'varve_replica_active{instance="keys"}', values: 1x30}
       - {series: varve_journal_node_disk_free_bytes, values: 9000-100x30}
       - {series: varve_journal_node_disk_reserve_bytes, values: 100x30}
       - {series: 'varve_journal_node_certificate_end_timestamp_seconds{instance="a"}', values: 86400x30}
@@ -107,6 +109,7 @@ tests:
           - {labels: '{alertname="VarveCommitsStandStill"}', value: 1}
           - {labels: '{alertname="VarveLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="VarveTransactionSkipped"}', value: 1}
+          - {labels: '{alertname="VarveKeyTableFills"}', value: 1}
           - {labels: '{alertname="VarveCopyDamaged"}', value: 1}
           - {labels: '{alertname="VarveImageNotFetched"}', value: 1}
           - {labels: '{alertname="VarveNodeNotReady"}', value: 1}

@@ -100,6 +100,7 @@ TEST(Metrics, include_each_one_that_an_alert_rule_names) {
   // Those of a Service.
   text += "varve_replica_ready 0\nvarve_replica_active 0\nvarve_replica_background 1\n";
   text += "varve_replica_skipped_transactions_total 0\nvarve_replica_hangs 0\n";
+  text += "varve_replica_key_table_ratio 0\n";
   PrometheusWriter own;
   write_health(own, "varve_replica_", {{"rm", "a", {.disks = {wire::ReplicaDisk()}}, {}}});
   text += own.text();
