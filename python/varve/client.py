@@ -1,22 +1,26 @@
 """The four operations of a service."""
 import json
 import os
-import secrets
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Self
 
 from varve.connections import Connections
-from varve.errors import Error
+from varve.errors import Error, Refused
 from varve.integers import QUOTED_NUMBER, Types
 from varve.profile import read_profile, servers_of
 from varve.reply import Reply, read_reply
 from varve.retries import Request, Sender
 from varve.tls import Tls
+from varve.writers import Writer, Writers
 
 # An object of the program's schema; or the bytes, or the text, for a program without a schema.
 Message = Mapping[str, Any] | bytes | str
 WATCH_WAIT_S = 20
+# With an older txid, the servers may be unable to prove that a write in doubt has had no effect.
+APPLIED_AGE_MAX_S = 10
+OUT_OF_ORDER = 409
 
 
 def encoded(message: Message) -> bytes:
@@ -38,6 +42,7 @@ class Client:
         self._connections = Connections(servers, tls)
         self._sender = Sender(list(servers), self._connections, patience_s, attempt_s)
         self._types: Types | None = None
+        self._writers = Writers()
 
     @classmethod
     def from_profile(cls, path: str | os.PathLike[str] | None = None,
@@ -52,8 +57,15 @@ class Client:
 
     def submit(self, transaction: Message) -> Reply:
         """The transaction takes effect once, however often it is sent."""
-        return self._ask("submit", Request("/v1/submit", encoded(transaction), has_effect=True,
-                                           key=secrets.token_hex(16)))
+        body, writer = encoded(transaction), self._writers.take()
+        is_new = writer.number == 1
+        try:
+            return self._submit_as(writer, body)
+        except Refused as refusal:
+            if refusal.status != OUT_OF_ORDER or is_new:
+                raise
+        # The servers have forgotten the name, and have proved that no attempt has taken effect.
+        return self._submit_as(Writer(), body)
 
     def query(self, question: Message, at_least: int | None = None) -> Reply:
         """The answer shows each acknowledged write; or at least the write with that txid."""
@@ -86,10 +98,27 @@ class Client:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def _submit_as(self, writer: Writer, transaction: bytes) -> Reply:
+        """Nobody uses the writer again if an attempt may still take effect."""
+        if time.monotonic() > writer.heard_at + APPLIED_AGE_MAX_S:
+            self._fetch_types(writer)
+        try:
+            reply = self._ask("submit", Request("/v1/submit", transaction, True, writer))
+        except Refused as refusal:
+            if not refusal.may_have_taken_effect and refusal.status != OUT_OF_ORDER:
+                writer.number += refusal.skipped
+                self._writers.give_back(writer)
+            raise
+        writer.number += 1
+        self._writers.give_back(writer)
+        return reply
+
     def _ask(self, route: str, request: Request) -> Reply:
         # The first request has no effect, so the client knows its journal before any write.
         types = self._types or self._fetch_types()
         headers, body = self._sender.send(request)
+        if request.writer:
+            request.writer.hear(headers)
         try:
             reply = read_reply(headers, body)
         except (ValueError, LookupError, TypeError, RecursionError) as error:
@@ -102,7 +131,9 @@ class Client:
                 raise
         return reply
 
-    def _fetch_types(self) -> Types:
-        _, body = self._sender.send(Request("/v1/openapi.json"))
+    def _fetch_types(self, writer: Writer | None = None) -> Types:
+        headers, body = self._sender.send(Request("/v1/openapi.json"))
+        if writer:
+            writer.hear(headers)
         self._types = Types(json.loads(body))
         return self._types

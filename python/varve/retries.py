@@ -1,6 +1,7 @@
 """Sends one request to one server after the other, until a server of the journal answers."""
 import dataclasses
 import json
+import math
 import random
 import ssl
 import time
@@ -11,8 +12,9 @@ from urllib3 import exceptions
 
 from varve.connections import Connections
 from varve.errors import Error, JournalChanged, Refused, Unavailable
+from varve.writers import Writer
 
-KEY_LASTS_S = 300  # half of the time for which a service keeps an Idempotency-Key
+HEARTBEATS_MAX = 98  # http.client refuses a response after 100 interim responses
 OTHER_JOURNAL = 412
 TIMEOUTS = (408, 499)
 IDENTITY = ("Varve-Journal", "Varve-Lineage")
@@ -23,7 +25,7 @@ class Request:
     path: str
     body: bytes | None = None  # None: a GET
     has_effect: bool = False
-    key: str = ""  # makes a repeat harmless
+    writer: Writer | None = None  # its number makes a repeat harmless
     wait_s: int = 0  # for which the server may hold the request
 
 
@@ -50,6 +52,14 @@ def is_final(error: Error) -> bool:
             and error.status not in (*TIMEOUTS, OTHER_JOURNAL, 429))
 
 
+def heartbeat_headers(attempt_s: float, left_s: float) -> dict[str, str]:
+    """A server that runs the request is then not silent, until the client's patience is over."""
+    interval_s = attempt_s / 2
+    count = math.ceil(min(max(0, left_s) / interval_s, HEARTBEATS_MAX))
+    return {"Connection": "Varve-Heartbeats",
+            "Varve-Heartbeats": f"{math.ceil(1000 * interval_s)},{count}"}
+
+
 class Sender:
     """For any thread."""
 
@@ -64,49 +74,48 @@ class Sender:
         """Returns the headers and the body."""
         end = time.monotonic() + self._patience_s + request.wait_s
         server, attempt_s, pause_s = self._server, self._attempt_s, 0.02
-        in_doubt_since: tuple[float, float] | None = None  # the monotonic clock stops in a sleep
+        is_in_doubt = False
         of_other_journal = set()
         while True:
-            began = time.monotonic(), time.time()
+            if request.writer:
+                headers = request.writer.headers(is_in_doubt)
+            else:
+                headers = heartbeat_headers(self._attempt_s,
+                                            end - request.wait_s - time.monotonic())
             try:
-                answer = self._attempt(server, request, attempt_s)
+                answer = self._attempt(server, request, headers, attempt_s)
                 self._server = server
                 return answer
             except exceptions.HTTPError as failure:
                 error = error_of_failure(failure)
                 if isinstance(failure, exceptions.ReadTimeoutError) and not request.has_effect:
-                    attempt_s *= 1.5  # the query may just be slow
+                    attempt_s *= 1.5  # behind an HTTP proxy a slow query has no heartbeats
             except Error as refusal:
                 error = refusal
             if error.status == OTHER_JOURNAL:  # its doubt is only about earlier attempts
                 of_other_journal.add(server)
-            elif error.skipped:  # the leader has decided about the key
-                in_doubt_since = None
+            elif error.skipped:  # the leader has decided about the number
+                is_in_doubt = False
             elif error.may_have_taken_effect and request.has_effect:
-                in_doubt_since = in_doubt_since or began
-            facts = (f"{self._servers[server]}: {error}", in_doubt_since is not None, error.status,
-                     error.code, error.skipped)
+                is_in_doubt = True
+            facts = (f"{self._servers[server]}: {error}", is_in_doubt, error.status, error.code,
+                     error.skipped)
             if is_final(error):
                 raise Refused(*facts)
             if 2 * len(of_other_journal) > len(self._servers):
                 raise JournalChanged(*facts)
             # A fleet that retries at once, and in step, keeps an overloaded server busy.
             time.sleep(max(0, min(pause_s * random.uniform(0.5, 1), end - time.monotonic())))
-            if time.monotonic() >= end or request.key and in_doubt_since and max(
-                    time.monotonic() - in_doubt_since[0],
-                    time.time() - in_doubt_since[1]) > KEY_LASTS_S:
+            if time.monotonic() >= end:
                 raise Unavailable(*facts)
             server = (server + 1) % len(self._servers)
             pause_s = min(1.5 * pause_s, self._attempt_s / 2, 5)
 
-    def _attempt(self, server: int, request: Request,
+    def _attempt(self, server: int, request: Request, headers: dict[str, str],
                  attempt_s: float) -> tuple[Mapping[str, str], bytes]:
-        headers = dict(self._identity)
-        if request.key:
-            headers["Idempotency-Key"] = request.key
         response = self._connections.pool(server).urlopen(
-            "GET" if request.body is None else "POST", request.path, request.body, headers,
-            retries=False, redirect=False, assert_same_host=False,
+            "GET" if request.body is None else "POST", request.path, request.body,
+            {**self._identity, **headers}, retries=False, redirect=False, assert_same_host=False,
             timeout=urllib3.Timeout(connect=self._attempt_s, read=attempt_s + request.wait_s))
         if response.status != 200:
             raise error_of_response(response.status, response.data)

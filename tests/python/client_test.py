@@ -45,7 +45,9 @@ class Proxy(http.server.ThreadingHTTPServer):
                 response = behind.getresponse()
                 status, data = response.status, response.read()
             headers = {name: value for name, value in response.getheaders() if "Varve" in name}
+            self.server.requests.append(self.headers)
             if self.command == "POST" and self.server.pages:
+                self.server.before_page()
                 status, data, headers = self.server.pages.pop(0), b"<html>sorry</html>", {}
             self.send_response(status)
             for name, value in (headers | {"Content-Length": len(data)}).items():
@@ -60,7 +62,8 @@ class Proxy(http.server.ThreadingHTTPServer):
 
     def __init__(self, connect):
         super().__init__(("127.0.0.1", 0), self.Handler)
-        self.connect, self.pages = connect, []
+        self.connect, self.pages, self.requests = connect, [], []
+        self.before_page = lambda: None
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -78,13 +81,16 @@ class WithClient(ClusterTest):
         options = {"patience_s": PATIENCE_S} | options
         return self.enterContext(varve.Client.from_profile(profile, servers, **options))
 
-
-class Requests(WithClient):
     def proxy(self):
         proxy = self.enterContext(Proxy(lambda: self.link().socket))
         self.addCleanup(proxy.shutdown)
         return proxy
 
+    def client_behind(self, proxy):
+        return self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
+
+
+class Requests(WithClient):
     def test_it_writes_reads_and_watches(self):
         client = self.client()
         answers = client.watch({"get": "colour"})
@@ -117,13 +123,57 @@ class Requests(WithClient):
                 ask(message)
             self.assertIs(caught.exception.may_have_taken_effect, may)
 
-    def test_a_write_is_not_repeated_once_its_key_may_be_forgotten(self):
+    def test_it_numbers_its_writes_and_takes_a_new_name_only_after_a_write_in_doubt(self):
         proxy = self.proxy()
-        client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
-        proxy.pages = [504, 504]
-        with mock.patch("varve.retries.KEY_LASTS_S", 0), self.assertRaises(varve.Unavailable):
-            client.submit(put("a"))
-        self.assertEqual(proxy.pages, [504])
+        client = self.client_behind(proxy)
+        client.submit(put("a"))
+        self.assertRaises(varve.Refused, client.submit, {"put": {"kee": "a"}})
+        client.submit(put("a"))
+        proxy.pages = [504, 403]
+        self.assertRaises(varve.Refused, client.submit, put("a"))
+        client.submit(put("a"))
+        writes = [one for one in proxy.requests if "Varve-Client" in one]
+        self.assertEqual([int(one["Varve-Number"]) for one in writes], [1, 2, 2, 3, 3, 1])
+        self.assertEqual(len({one["Varve-Client"] for one in writes}), 2)
+        self.assertFalse(any("Idempotency-Key" in one for one in writes))
+
+    def test_a_child_and_its_parent_make_the_same_write_twice(self):
+        client = self.client()
+        client.submit(put("forked"))
+        if (child := os.fork()) == 0:
+            try:
+                os._exit(client.submit({"erase": "forked"}).code)
+            finally:
+                os._exit(2)
+        self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 1)
+        self.assertEqual(client.submit({"erase": "forked"}).code, 0)
+
+    def test_a_write_takes_effect_at_most_once_when_the_servers_forget_its_client(self):
+        def crowd():
+            links = [self.link() for _ in range(256)]
+            for turn in range(257):  # the servers remember 65,536 clients
+                for index, link in enumerate(links):
+                    link.send("submit", {"erase": "none"}, f"Varve-Client: {turn}-{index}",
+                              "Varve-Number: 1")
+                for link in links:
+                    self.ok(link.receive())
+
+        proxy = self.proxy()
+        new, idle, unlucky = (self.enterContext(varve.Client([proxy.address], attempt_s=PATIENCE_S,
+                                                             patience_s=2 * PATIENCE_S))
+                              for _ in range(3))
+        idle.submit(put("idle"))
+        unlucky.submit(put("unlucky"))
+        proxy.pages, proxy.before_page = [504], crowd
+        with self.assertRaisesRegex(varve.Refused, "forgotten") as caught:
+            new.submit(put("new"))
+        self.assertTrue(caught.exception.may_have_taken_effect)
+        with mock.patch("varve.client.APPLIED_AGE_MAX_S", PATIENCE_S):
+            self.assertEqual(idle.submit({"erase": "idle"}).code, 1)
+        proxy.pages, proxy.before_page = [504], lambda: None
+        with mock.patch("varve.client.APPLIED_AGE_MAX_S", 0):
+            self.assertEqual(unlucky.submit({"erase": "unlucky"}).code, 1)
+        self.assertEqual(new.submit({"erase": "new"}).code, 1)
 
     def test_a_write_that_reaches_no_server_has_no_effect(self):
         proxy = self.proxy()
@@ -280,6 +330,36 @@ class WithoutSchema(WithClient):
         self.assertEqual(client.submit(data).code, 256)
         self.assertEqual(next(answers).data, data)
         self.assertEqual(client.call("é").text, "é")
+
+    def runs_of(self, message):
+        return sum((self.home / f"{host}.log").read_text().count(message) for host in HOSTS)
+
+    def test_a_slow_query_or_call_runs_once_at_each_kind_of_replica(self):
+        with ThreadPoolExecutor(2 * len(HOSTS)) as threads:
+            asked = []
+            for first in range(len(HOSTS)):
+                client = self.client((2 * self.cluster.servers)[first:first + 3], attempt_s=2)
+                asked += (threads.submit(ask, "sleep 4001") for ask in (client.query, client.call))
+        for one in asked:
+            one.result()
+        self.assertEqual(self.runs_of("sleep 4001"), len(asked))
+
+    def test_it_leaves_a_server_that_freezes_within_a_query(self):
+        first = next(index for index, host in enumerate(HOSTS) if host != self.cluster.leader())
+        client = self.client((2 * self.cluster.servers)[first:first + 3], attempt_s=2)
+        frozen = self.cluster.processes[HOSTS[first]]
+        self.addCleanup(frozen.send_signal, signal.SIGCONT)
+        with ThreadPoolExecutor(1) as threads:
+            asked = threads.submit(client.query, "sleep 3002")
+            eventually(lambda: self.runs_of("sleep 3002"))
+            frozen.send_signal(signal.SIGSTOP)
+        asked.result()
+        self.assertEqual(self.runs_of("sleep 3002"), 2)
+
+    def test_heartbeats_do_not_prolong_the_patience(self):
+        client = self.client(patience_s=1, attempt_s=2)
+        self.assertRaises(varve.Unavailable, client.query, "sleep 6003")
+        self.assertEqual(self.runs_of("sleep 6003"), 1)
 
 
 class Version(unittest.TestCase):
