@@ -83,6 +83,18 @@ final class Callbacks extends Peer {
     }
   }
 
+  /** The program's await() then throws, so that its supervisor starts a new JVM. */
+  @Override
+  void closeForGood(Throwable brokenLink) {
+    String why = "Varve has closed, because a full heap has left code unusable: restart the JVM";
+    session.watch.fail(new VarveException(ErrorCode.CLOSED, why, brokenLink));
+    try {
+      session.close(); // on a thread of Varve it only begins to close
+    } catch (VarveException alsoFailed) {
+      Session.LOG.error(why, alsoFailed);
+    }
+  }
+
   void validate(byte[] transaction) {
     try {
       machine.validate(ByteBuffer.wrap(transaction));

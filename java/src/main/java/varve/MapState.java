@@ -443,7 +443,9 @@ public abstract class MapState implements StateMachine {
       undoLog.checkIsWhole();
       return result;
     } catch (Throwable thrown) {
-      maps.values().forEach(StoredMap::dropLoans);
+      for (StoredMap<?> map : maps.values()) { // the link of a lambda could fail for good here
+        map.dropLoans();
+      }
       undoLog.undo();
       finishLoad();
       hasBegunChange = false;

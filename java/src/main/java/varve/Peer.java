@@ -13,6 +13,7 @@ class Peer {
 
   private final ClassLoader loader = Thread.currentThread().getContextClassLoader();
   private final Path nativeDirectory;
+  private volatile boolean hasLackedMemory;
 
   Peer(Path nativeDirectory) {
     this.nativeDirectory = nativeDirectory;
@@ -25,17 +26,38 @@ class Peer {
 
   final void pulse() {}
 
-  /** The OutOfMemoryError among the causes, or null. The causes may form a cycle. */
+  /**
+   * The error among the causes that comes from a full heap, or null. The causes may form a cycle.
+   * The library passes each exception to this method.
+   */
   final Throwable lackOfMemoryIn(Throwable thrown) {
     Throwable cause = thrown;
     for (int depth = 0; cause != null && depth < 32; depth++) {
       if (cause instanceof OutOfMemoryError) {
+        hasLackedMemory = true;
+        return cause;
+      }
+      if (hasLackedMemory && isLinkThatFailsAgain(cause)) {
+        closeForGood(cause);
         return cause;
       }
       cause = cause.getCause();
     }
     return null;
   }
+
+  /**
+   * A lambda or a class whose first use has met a full heap fails at each later use too. Only a new
+   * JVM mends that.
+   */
+  private static boolean isLinkThatFailsAgain(Throwable thrown) {
+    return thrown instanceof BootstrapMethodError
+        || thrown instanceof NoClassDefFoundError
+            && thrown.getCause() instanceof ExceptionInInitializerError;
+  }
+
+  /** Only a replica runs the program's code, so a client has nothing to do. */
+  void closeForGood(Throwable brokenLink) {}
 
   /** One line for the text of an error. */
   final byte[] describe(Throwable thrown) {

@@ -54,9 +54,13 @@ public class EndTest extends World {
   public void aReplicaWaitsForTheSkipBeforeAndAfterARestart() throws Exception {
     String node = "127.0.0.1:" + freePort();
     Replica.Builder builder = member("a", node, "quorum://" + node + "/notes");
+    // A replica skips by itself only what a leader of its own build has failed at.
+    Replica applying = own(builder.option("build", "old").start(new Notes()));
+    write(applying, "a");
+    long poison = write(applying, "poison").txid();
+    applying.close();
+    builder.option("build", "new");
     Replica first = own(builder.start(new Notes().throwing("apply poison", bug)));
-    long poison = write(first, "a").txid() + 1;
-    first.submit(bytes("poison"));
     FutureTask<Void> waiting = beside(first::await);
     assertThrows(UncheckedIOException.class, first::awaitCloseOrFailure);
     assertFalse(waiting.isDone());
@@ -67,7 +71,7 @@ public class EndTest extends World {
     FutureTask<Void> main = beside(second::await);
     until(() -> second.status().role() == Status.Role.FAILED);
     assertThrows(TimeoutException.class, () -> main.get(600, TimeUnit.MILLISECONDS));
-    run(tool(), "ha", "skip", "--yes", "quorum://" + node + "/notes", "" + poison);
+    run(tool(), "ha", "skip", "--yes", "--force", "quorum://" + node + "/notes", "" + poison);
     write(second, "b");
     assertEquals("a,b", read(second));
     second.close();

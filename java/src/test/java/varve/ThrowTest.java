@@ -5,6 +5,7 @@ import static org.junit.Assert.assertSame;
 import static org.junit.Assert.assertThrows;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,9 +17,9 @@ public class ThrowTest extends World {
   private final RuntimeException bug = new IllegalStateException(TEXT);
 
   @Test
-  public void applyStopsTheReplicaUntilTheTransactionIsSkipped() throws Exception {
+  public void applyStopsTheReplicaAndTheNextStartSkipsTheTransaction() throws Exception {
     Replica replica = start(new Notes().throwing("apply poison", bug));
-    long poison = write(replica, "a").txid() + 1;
+    write(replica, "a");
     VarveException error = failureOf(replica.submit(bytes("poison")));
     assertSame(bug, error.getCause());
     until(() -> replica.status().role() == Status.Role.FAILED);
@@ -26,12 +27,7 @@ public class ThrowTest extends World {
     expect(TEXT, replica.status().failure());
     closeAll();
 
-    Notes again = new Notes().throwing("apply poison", bug);
-    error = assertThrows(VarveException.class, () -> start(again));
-    expect(ErrorCode.REFUSED, "varve ha skip " + poison, error);
-    assertSame(bug, error.getCause());
-    run(tool(), "ha", "skip", "--yes", journal(), "" + poison);
-    Replica skipping = start(again);
+    Replica skipping = start(new Notes().throwing("apply poison", bug));
     write(skipping, "b");
     assertEquals("a,b", read(skipping));
   }
@@ -46,6 +42,20 @@ public class ThrowTest extends World {
     VarveException error = assertThrows(VarveException.class, () -> start(again));
     expect(ErrorCode.REFUSED, "out of memory at transaction", error);
     assertEquals("large", read(start(new Notes())));
+  }
+
+  @Test
+  public void aLinkThatAFullHeapHasBrokenClosesTheReplica() throws Exception {
+    Error broken = new BootstrapMethodError();
+    Notes notes = new Notes().throwing("query link", broken);
+    Replica replica = start(notes.throwing("query large", new OutOfMemoryError()));
+    failureOf(replica.query(bytes("link")));
+    write(replica, "the heap has never been full");
+    failureOf(replica.query(bytes("large")));
+    write(replica, "a full heap alone is no reason");
+    failureOf(replica.query(bytes("link")));
+    Throwable closed = assertThrows(UncheckedIOException.class, replica::await).getCause();
+    assertSame(broken, closed.getCause());
   }
 
   @Test
