@@ -123,9 +123,16 @@ NATIVE(jlong, transactionTime) {
 NATIVE(jlong, timers, jint set, jint verb, jbyteArray key, jlong number) {
   return answer_or_throw<jlong>(env, kVarveException, [&]() -> Result<std::uint64_t> {
     ASSIGN_OR_RETURN(const Running running, Running::on_this_thread());
-    return running.machine->serve_timers({static_cast<std::size_t>(set),
-                                          static_cast<JavaTimers::Verb>(verb), from_java(env, key),
-                                          number});
+    try {
+      return running.machine->serve_timers({static_cast<std::size_t>(set),
+                                            static_cast<JavaTimers::Verb>(verb),
+                                            from_java(env, key), number});
+    } catch (const std::bad_alloc&) {
+      // The exception comes back out of apply(), and is judged by its type there.
+      if (jclass type = env->FindClass("java/lang/OutOfMemoryError"))
+        env->ThrowNew(type, "the native memory for a timer");
+      return 0;
+    }
   });
 }
 
@@ -218,7 +225,7 @@ NATIVE(jobject, view, jlong handle, jboolean latest, jlong txid, jlong within_ms
     ASSIGN_OR_RETURN(const View view, std::visit([&](auto wanted) { return replica.view(wanted); },
                                                  freshness_of(latest, txid, within_ms)));
     if (view.state() == nullptr) return fail(ErrorCode::kBusy, "this replica has no state yet");
-    ASSIGN_OR_RETURN(const SharedObject object, view.as<JavaView>().object);
+    ASSIGN_OR_RETURN(const SharedObject object, view.as<JavaView>().get());
     return env->NewLocalRef(object->get());
   });
 }

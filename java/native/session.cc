@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include <chrono>
+#include <thread>
 #include <utility>
 
 #include "base/result.h"
@@ -32,6 +33,20 @@ void keep_openssl_at_exit(const std::string& back_end) {
   void* init = module == nullptr ? nullptr : ::dlsym(module, "OPENSSL_init_crypto");
   if (init != nullptr)
     reinterpret_cast<decltype(&OPENSSL_init_crypto)>(init)(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
+
+// The program must hear of each change of the role, also when the heap is full for a moment. The
+// thread of the events gives up before this does, and then closes the replica.
+Result<void> tell_listener(const JavaObject& peer, const JavaMethod& method, auto argument) {
+  constexpr int kAttempts = 200;
+  constexpr std::chrono::milliseconds kPause(100);
+  for (int attempt = 1;; ++attempt) {
+    JavaCall call(peer, Inside::kListener);
+    const Result<jobject> told = call.invoke(method, argument);
+    if (told) return ok();
+    if (!call.lacks_memory() || attempt == kAttempts) return fail(told.error());
+    std::this_thread::sleep_for(kPause);
+  }
 }
 
 }  // namespace
@@ -285,13 +300,13 @@ void Session::on_active(Reign reign) {
     term_ = std::make_shared<Term>(std::move(reign), events_);
     start_ended_.wait_for(lock, kRestOfStartMax, [this] { return !starting_; });
   }
-  if (const auto told = JavaCall(*peer_, Inside::kListener).invoke(active_, epoch); !told)
+  if (const auto told = tell_listener(*peer_, active_, epoch); !told)
     events_.log(LogLevel::kError, told.error().within("telling that this replica leads").text());
 }
 
 void Session::on_standby(const Error& why) {
   const std::string fields = fields_of(why).take();
-  const auto told = JavaCall(*peer_, Inside::kListener).invoke(standby_, std::string_view(fields));
+  const auto told = tell_listener(*peer_, standby_, std::string_view(fields));
   if (!told)
     events_.log(LogLevel::kError, told.error().within("telling that this replica follows").text());
 }

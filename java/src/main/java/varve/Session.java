@@ -10,10 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -43,25 +41,30 @@ final class Session {
     void send(long handle, long number) throws VarveException;
   }
 
-  /** Transactions whose futures complete in order. */
+  /**
+   * Transactions whose futures complete in order. The futures link each other, because a full heap
+   * must not keep a submitted transaction out of the line.
+   */
   private static final class Line {
     final long base;
-    long lastNumber; // under the line's lock
-    final Queue<Pending> submitted = new ConcurrentLinkedQueue<>();
+    Pending newest = new Pending(null, 0); // under the line's lock
     final AtomicLong heard = new AtomicLong(); // see java/native/session.h
-    long completed; // belongs to the thread of the events
+
+    // These belong to the thread of the events.
+    Pending finished = newest; // the open futures follow this one
+    long completed; // it includes the future whose callbacks run
 
     Line(long base) {
-      this.base = lastNumber = completed = base;
+      this.base = newest.number = completed = base;
     }
 
     Pending oldestSubmitted() {
-      Pending oldest = submitted.peek();
+      Pending oldest = finished.next;
       if (oldest != null) {
         return oldest;
       }
       synchronized (this) { // its submitter has not added it yet
-        return submitted.element();
+        return finished.next;
       }
     }
   }
@@ -109,9 +112,11 @@ final class Session {
   // These belong to the thread of the events. A result is an Answer or a VarveException.
   private final Map<Long, Object> earlyResults = new HashMap<>();
   private byte[] unread;
+  private Event undelivered;
 
-  // Both are made beforehand, because they are needed when the heap is full.
+  // These are made beforehand, because they are needed when the heap is full.
   private final Events.Work<List<Event>, VarveException> read = this::read;
+  private final Events.Work<Void, RuntimeException> deliver = this::deliver;
   private final Events.Work<Void, RuntimeException> abandon = this::abandon;
 
   private Session(long address) {
@@ -205,15 +210,17 @@ final class Session {
         if (lost != null) {
           throw closed();
         }
-        long number = line.lastNumber + 1;
+        long number = line.newest.number + 1;
         if (!Native.submit(handle.address, epoch, number, known, transaction)) {
           if (!Thread.currentThread().isInterrupted()) {
             return false;
           }
           Native.refuse(handle.address, epoch, number, known);
         }
-        future.number = line.lastNumber = number;
-        return line.submitted.add(future);
+        future.number = number;
+        line.newest.next = future;
+        line.newest = future;
+        return true;
       }
     } finally {
       handle.leave();
@@ -406,7 +413,9 @@ final class Session {
         if (event.content instanceof String) {
           log(event.subject, (String) event.content);
         } else if (event.content != null) {
-          deliver(event.subject, event.content);
+          undelivered = event;
+          Events.whenTheHeapHasRoom(Events.ATTEMPTS, deliver);
+          undelivered = null;
         }
         unused |= event.content == null;
       }
@@ -443,33 +452,53 @@ final class Session {
     }
   }
 
-  /** A refusal of the binding may overtake the answers before it. */
-  private void deliver(long number, Object result) {
-    if (number < 0) {
-      Pending query = queries.get(number);
-      QueryWatch watched = query == null ? watches.get(number) : null;
-      if (query != null) {
-        query.finish(result);
-        queries.remove(number);
-      } else if (watched != null) {
-        watched.tell(result);
-      }
-      return;
+  /** After an OutOfMemoryError the next call does the rest. */
+  private Void deliver() {
+    long number = undelivered.subject;
+    if (number >= 0) {
+      deliverInOrder(lineOf(number), number, undelivered.content);
+      return null;
     }
-    Line line = lineOf(number);
-    if (number != line.completed + 1) {
+    Pending query = queries.get(number);
+    QueryWatch watched = query == null ? watches.get(number) : null;
+    if (query != null) {
+      query.finish(undelivered.content);
+      queries.remove(number);
+    } else if (watched != null) {
+      watched.tell(undelivered.content);
+    }
+    return null;
+  }
+
+  /** A refusal of the binding may overtake the answers before it. */
+  private void deliverInOrder(Line line, long number, Object result) {
+    if (number > line.finished.number + 1) {
       earlyResults.put(number, result);
       return;
     }
-    for (Object next = result; next != null; ) {
-      line.completed++;
-      line.oldestSubmitted().finish(next);
-      line.submitted.remove(); // until here abandon() finds it
-      if (next instanceof VarveException) {
-        hear(line.completed);
-      }
-      next = earlyResults.isEmpty() ? null : earlyResults.remove(line.completed + 1);
+    if (number == line.finished.number + 1) {
+      finishOldest(line, result);
     }
+    while (!earlyResults.isEmpty()) {
+      Long next = line.finished.number + 1;
+      Object early = earlyResults.get(next);
+      if (early == null) {
+        return;
+      }
+      finishOldest(line, early);
+      earlyResults.remove(next);
+    }
+  }
+
+  private void finishOldest(Line line, Object result) {
+    Pending oldest = line.oldestSubmitted();
+    line.completed = oldest.number;
+    oldest.finish(result);
+    if (result instanceof VarveException) {
+      hear(oldest.number);
+    }
+    line.finished.next = null; // a future that the program keeps must not keep all later ones
+    line.finished = oldest; // until here abandon() finds it
   }
 
   /**
@@ -483,7 +512,9 @@ final class Session {
         new VarveException(ErrorCode.OUTCOME_UNKNOWN, "the answer is lost: " + lost, lost);
     for (Line line : new Line[] {ofEndpoint, ofLeaders}) {
       synchronized (line) {
-        line.submitted.forEach(future -> future.finish(error));
+        for (Pending open = line.finished.next; open != null; open = open.next) {
+          open.finish(error);
+        }
       }
     }
     queries.values().forEach(future -> future.finish(error));
