@@ -5,6 +5,7 @@ Run python/setup first, and set PYTHONPATH=build/python:examples/resource_manage
 """
 import contextlib
 import http.client
+import itertools
 import json
 import secrets
 import socket
@@ -32,10 +33,11 @@ def bare_client(server: str, folder: Path) -> Write:
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     connection = http.client.HTTPConnection(host)
     connection.sock = tls.wrap_socket(plain, server_hostname=host)
+    name, numbers = secrets.token_hex(16), itertools.count(1)
 
     def write(transaction: varve.Json) -> object:
         connection.request("POST", "/v1/submit", json.dumps(transaction).encode(),
-                           {"Idempotency-Key": secrets.token_hex(16)})
+                           {"Varve-Client": name, "Varve-Number": str(next(numbers))})
         return json.load(connection.getresponse())["txid"]
     return write
 
