@@ -63,3 +63,19 @@ set_tests_properties(health.no_false_alarm PROPERTIES RUN_SERIAL TRUE)
 add_test(NAME health.commands
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands.py $<TARGET_FILE_DIR:varve> $<TARGET_FILE:faulty>)
 set_tests_properties(health.commands PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 2400 LABELS long)
+
+add_executable(till till.cc)
+target_link_libraries(till PRIVATE varve_flags varve::history varve_tests_ha_schema)
+varve_quick_to_compile(till)
+add_dependencies(till varve varve_store_back_ends)
+foreach(test Throwing.test_quorum Throwing.test_pair Place)
+  string(REPLACE .test_ _ name ${test})
+  string(TOLOWER health.${name} name)
+  add_test(NAME ${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/throwing.py
+            $<TARGET_FILE_DIR:varve> $<TARGET_FILE:till> unused ${test})
+  # The test measures pauses, so it runs alone.
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/process/service:${PROJECT_SOURCE_DIR}/build/python
+    RUN_SERIAL TRUE SKIP_RETURN_CODE 77 TIMEOUT 1800 LABELS long)
+endforeach()
