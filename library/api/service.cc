@@ -87,9 +87,10 @@ class WholeService final : public Service {
     // The keeper starts first: the replica's start may block until an operator adds its name to the
     // node's lists in the file.
     TRY(start_keeper());
-    TRY(open_replica(machine, cancel));
     const bool by_leases = options_.replica.elector == ReplicaOptions::Elector::kLeases;
-    if (by_leases && journal.own_directory)
+    const bool leads_alone = by_leases && journal.own_directory;
+    TRY(open_replica(machine, leads_alone, cancel));
+    if (leads_alone)
       TRY(replica_->lead());
     else if (by_leases && !journal.elects)
       log(LogLevel::kWarning,
@@ -353,13 +354,14 @@ class WholeService final : public Service {
     return ok();
   }
 
-  Result<void> open_replica(StateMachine& machine, const std::stop_token& cancel) {
+  Result<void> open_replica(StateMachine& machine, bool leads_alone,
+                            const std::stop_token& cancel) {
     // Without a node, nothing else creates the directory `dir` of the configuration. An error is
     // ignored here, because the replica reports it when it opens the images.
     const std::filesystem::path images = options_.engine.image_directory;
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
-    ServiceHooks host{.has_node = node_ != nullptr};
+    ServiceHooks host{.has_node = node_ != nullptr, .leads_alone = leads_alone};
     if (!options_.api.empty()) host.http = &with_http_;
     host.on_load = [this](const std::string& progress) { mirror_.note_load(progress); };
     if (has_node_without_copy()) host.on_member_without_copy = [this] { lacks_copy_ = true; };

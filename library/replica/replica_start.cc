@@ -108,6 +108,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
                       roles.elector == ReplicaOptions::Elector::kLeases,
                       listener.get() != nullptr,
                       !parts.host.has_node};
+  serving.election.leads_alone = parts.host.leads_alone;
   serving.election.report =
       std::bind_front(report_to_operators, seams, parts.url, parts.options.store_lease);
   auto core = kj::heap<ServingReplica>(

@@ -60,7 +60,8 @@ class StartAttempts {
 struct ServiceHooks {
   std::function<void(const std::string& progress)> on_load;  // see LeaderConfig
   bool has_node = false;
-  bool is_engine = false;  // see LeaderConfig
+  bool is_engine = false;    // see LeaderConfig
+  bool leads_alone = false;  // see ElectionOptions
   // Is called if the journal is in use, and one of its members has no copy. Empty: nobody asks.
   std::function<void()> on_member_without_copy;
   SharedWithHttp* http = nullptr;  // outlives the replica

@@ -223,6 +223,9 @@ void Election::on_standby(const Error& why) {
   // It was told to step down, or has resigned: another one first.
   if (why.code() == ErrorCode::kNotActive || why.code() == ErrorCode::kRefused)
     retry_at_ = now + for_the_successor();
+  // A disk that fails at each write must not be given ten terms a second.
+  if (options_.leads_alone && why.code() != ErrorCode::kNotActive)
+    tasks_.add(lead_again(is_no_fault(why.code()) ? kRetryMin : kRetryMax));
   if (links_.get() != nullptr) links_->tell();
 }
 
@@ -425,6 +428,17 @@ Task<void> Election::stand() {
   retry_at_ = seams_.clock.now() +
               nanoseconds(seams_.random.below(static_cast<std::uint64_t>(spread.count())));
   retry_ = std::min(2 * retry_, kRetryMax);
+}
+
+Task<void> Election::lead_again(nanoseconds pause) {
+  for (;; pause = std::min(2 * pause, kRetryMax)) {
+    co_await seams_.clock.after(pause);
+    if (core_.unfit()) continue;
+    const Result<Epoch> term = co_await core_.lead(false);
+    if (term) co_return;
+    if (std::exchange(said_, term.error().text()) != term.error().text())
+      seams_.log(LogLevel::kWarning, said_);
+  }
 }
 
 // --- Transfer ---

@@ -33,6 +33,9 @@ struct ElectionOptions {
   bool logs_failovers = true;  // false: the node in this process does
   // Makes the links of Election::begin_reports(). Empty: no command reaches this replica there.
   std::function<kj::Own<ReplicaLinks>(const Journal&, ElectionVoice&)> report{};
+  // The journal has no elections and no other replica. So this replica leads again after each term
+  // that has failed (protocol R173).
+  bool leads_alone = false;
 };
 
 // What the probes of the replicas' addresses for clients have found (protocol R163).
@@ -103,6 +106,7 @@ class Election final : private ElectionVoice {
   Task<wire::Answer> carry_out(wire::ReplicaOrder order);
   Task<void> run();
   Task<void> stand();
+  Task<void> lead_again(std::chrono::nanoseconds pause);
   std::chrono::nanoseconds for_the_successor() const;
   bool is_successor() const;
   bool may_stand() const;

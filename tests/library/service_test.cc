@@ -146,6 +146,17 @@ TEST_F(ServiceTest, R177_a_stop_that_is_cut_short_leaves_a_last_image) {
                                   has_state));
 }
 
+TEST_F(ServiceTest, R173_leads_again_on_its_own_directory_after_a_term_has_failed) {
+  state_.poison = "poison";
+  ASSERT_NO_FATAL_FAILURE(start(small("journal = 'file://@/j'\nreplica.images = '@/images'")));
+  Replica& replica = service_->replica();
+  ASSERT_TRUE(replica.submit(as_bytes("before")).get());
+  ASSERT_FALSE(replica.submit(as_bytes("poison")).get());
+  for (int i = 0; i < 3000 && !replica.submit(as_bytes("after")).get(); ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  replica.inspect([this] { EXPECT_THAT(state_.entries(), ElementsAre("before", "after")); });
+}
+
 TEST_F(ServiceTest, tells_of_its_disks_and_its_memory) {
   ASSERT_NO_FATAL_FAILURE(start(small("journal = 'file://@/j'\nname = 'a'\nhttp = '127.0.0.1:0'")));
   const std::string labels =
