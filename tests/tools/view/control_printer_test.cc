@@ -41,6 +41,7 @@ std::vector<std::string> fill_control_record(capnp::DynamicStruct::Builder recor
   std::vector<std::string> paths;
   for (const auto field : record.getSchema().getFields()) {
     const std::string name = path + "." + field.getProto().getName().cStr();
+    if (name.ends_with(".minCopies")) continue;  // reserved: a reader refuses each value but 0
     const unsigned value = name == changed ? 2 : 1;
     const capnp::Type type = field.getType();
     std::vector<std::string> inner = {name};
