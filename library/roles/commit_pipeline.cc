@@ -62,9 +62,9 @@ void CommitPipeline::log_checksums() {
 }
 
 // Each replica must know the leader's build when it meets a transaction, wherever it has begun to
-// read (R154, R170).
+// read (R154, R170). Build 0 is unknown, so a record would tell nothing.
 void CommitPipeline::name_build() {
-  if (!has_named_build_ && !state_.program().facts().has_old_rules()) log_checksums();
+  if (!has_named_build_ && state_.program().build() != 0) log_checksums();
 }
 
 void CommitPipeline::confirm_at_once(bool is_wanted) {

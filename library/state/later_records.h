@@ -35,9 +35,9 @@ class LaterRecords {
   // Whether a leader has applied this transaction of that epoch, and has gone on. Its skip would be
   // known by now.
   bool was_applied(TxId txid, Epoch epoch) const { return txid <= applied_ || epoch < served_; }
-  // Whether the log shows that the leader of this epoch had that build.
+  // Whether the log shows that the leader of this epoch had that build. Build 0 is unknown.
   bool was_led_by(Epoch epoch, std::uint64_t build) const {
-    return epoch == epoch_of_checksums_ && build == build_;
+    return build != 0 && epoch == epoch_of_checksums_ && build == build_;
   }
 
  private:

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -91,8 +92,8 @@ class LiveState {
   std::uint64_t generation() const { return generation_; }
 
   // The newest record after which an image spares later starts some trouble: it has raised the
-  // program's version here, or an operator has skipped a transaction. 0: all were in an image.
-  TxId wants_image_after() const { return std::max(upgraded_at_, operator_skip_); }
+  // program's version here, or has skipped a transaction that no undo gets past. 0: none.
+  TxId wants_image_after() const { return std::max(upgraded_at_, costly_skip_); }
   TxId upgraded_at() const { return upgraded_at_; }
 
   // --- Skipped transactions (protocol R49, R152 to R155, R170 to R172) ---
@@ -225,8 +226,8 @@ class LiveState {
   bool is_being_replaced_ = false;
   std::optional<ApplyFailure> failure_;
   Signal failed_;
-  TxId failed_at_;  // these two outlive a failure, to tell when it repeats
-  std::chrono::nanoseconds first_failed_at_{0};
+  // When apply() has first failed at a transaction. It outlives the failure, to tell a repeat.
+  std::map<TxId, std::chrono::nanoseconds> first_failures_;
   std::optional<Unlogged> unlogged_;
   LogPosition position_;
   TxId applied_;
@@ -234,7 +235,7 @@ class LiveState {
   std::uint64_t applied_bytes_ = 0;
   TxId next_skip_;      // no transaction between applied_ and this one is known to be skipped
   TxId last_skip_;      // the newest record of a skip
-  TxId operator_skip_;  // the same, of an operator
+  TxId costly_skip_;    // the same, of those that an undo does not get past
   bool awaits_own_skips_ = false;
   std::optional<LogPosition> unconfirmed_;  // the last frame of apply_unconfirmed()
   TxId confirmed_;                          // counts only while one of these two is set

@@ -26,8 +26,9 @@ bool LiveState::foresee(const FrameView& frame) {
   const TxId txid = known->skip.txid;
   next_skip_ = std::min(next_skip_, txid);
   last_skip_ = std::max(last_skip_, known->record);
-  if (!known->skip.is_automatic) operator_skip_ = std::max(operator_skip_, known->record);
   const bool has_failed_there = failure_ && failure_->txid == txid;
+  if (!known->skip.is_automatic || (has_failed_there && !failure_->is_undone))
+    costly_skip_ = std::max(costly_skip_, known->record);
   if (has_failed_there ? failure_->is_undone : txid > applied_) {
     if (has_failed_there) failure_.reset();
     return true;
@@ -36,11 +37,13 @@ bool LiveState::foresee(const FrameView& frame) {
   return false;
 }
 
-// Below feature version 6 the log says neither who has led nor what was applied.
+// Below feature version 6 the log says neither who has led nor what was applied. A state that does
+// not know its own build has nothing to compare.
 bool LiveState::may_apply(const FrameHeader& frame) const {
+  if (program_.facts().has_old_rules() || program_.build() == 0) return true;
   const Epoch epoch{frame.epoch};
   return !changes_state(frame.frame_kind()) || later_.was_led_by(epoch, program_.build()) ||
-         later_.was_applied(frame.last(), epoch) || program_.facts().has_old_rules();
+         later_.was_applied(frame.last(), epoch);
 }
 
 void LiveState::apply_unconfirmed(const FrameHeader& frame) {
@@ -58,9 +61,12 @@ void LiveState::note_failure(ApplyFailure failure, const TransactionCursor& tran
   failure.epoch = transaction.epoch();
   failure.is_expiry = transaction.kind() == FrameKind::kExpiry;
   if (seams_) failure.at = seams_->clock.now();
-  failure.is_repeated = std::exchange(failed_at_, failure.txid) == failure.txid;
-  if (!failure.is_repeated) first_failed_at_ = failure.at;
-  failure.first_at = first_failed_at_;
+  // The entries above this one stay. The replay after a load may first fail at an earlier
+  // transaction, whose record it has not read yet.
+  first_failures_.erase(first_failures_.begin(), first_failures_.lower_bound(failure.txid));
+  const auto [first, is_new] = first_failures_.try_emplace(failure.txid, failure.at);
+  failure.is_repeated = !is_new;
+  failure.first_at = first->second;
   // Two processes have died there, so that failure has repeated too.
   if (failure.cause == ApplyFailure::Cause::kDied) failure.is_repeated = true;
   failure.was_applied =
@@ -101,9 +107,8 @@ bool LiveState::may_get_past_failure() const {
 // A leader of this build has failed there too. A lack of memory proves nothing of that leader.
 bool LiveState::may_skip_failure() const {
   if (!failure_ || !failure_->is_in_apply() || failure_->lacks_memory()) return false;
-  if (program_.build() == 0) return false;  // it is unknown, so it proves nothing
-  // The timer would stay, and its next expiry would end all processes again (R157).
-  if (failure_->cause == ApplyFailure::Cause::kDied && failure_->is_expiry) return false;
+  // The timer would stay, and each further expiry would end a term again (R157).
+  if (failure_->is_expiry && !failure_->is_undone) return false;
   return !failure_->was_applied && later_.was_led_by(failure_->epoch, program_.build());
 }
 

@@ -88,6 +88,12 @@ TEST_F(HealingRules, R154_a_successor_skips_what_no_undo_helps) {
   expect_healthy_with("a=1 ");
 }
 
+TEST_F(HealingRules, R154_an_expiry_that_no_undo_helps_does_not_end_term_after_term) {
+  ASSERT_TRUE(commit("deadline", "poison", 100));
+  expect_no_leader();
+  EXPECT_FALSE(world().log_contains("so it is skipped"));
+}
+
 TEST_F(HealingRules, R154_the_log_names_the_build_after_each_image) {
   const std::size_t first = leader();
   ASSERT_TRUE(commit("put", "a", 1));

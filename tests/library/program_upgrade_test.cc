@@ -319,9 +319,7 @@ TEST_P(NextBuild, R87_a_transaction_that_kills_twice_is_skipped) {
   ASSERT_TRUE(a().is_running());
   EXPECT_EQ(a().core().status().skips.last_txid, poison);
   expect_balances(100);
-  ASSERT_TRUE(a().start(kFirstBuild, builds_));
-  lead(a());
-  expect_balances(100);
+  EXPECT_GT(a().core().status().checkpoint.last_txid, poison) << "no later start meets it";
 }
 
 // The build is the same, so something else has changed between the two processes.

@@ -87,8 +87,8 @@ TEST_F(ReplicaTest, keeps_what_it_acknowledged_through_a_kill) {
   EXPECT_EQ(rm_.acknowledged(), 500u);
   restart();
   EXPECT_EQ(rm_.state().size(), 500u);
-  EXPECT_EQ(rm_.replica().status().recovery.replayed, 500u + 4)
-      << "two EpochStarts, a SegmentStart, and the Checksums with the leader's build";
+  EXPECT_EQ(rm_.replica().status().recovery.replayed, 500u + 3)
+      << "two EpochStarts and a SegmentStart";
 }
 
 TEST_F(ReplicaTest, each_reign_has_a_higher_epoch) {
@@ -143,7 +143,7 @@ TEST_F(ReplicaTest, recovers_from_an_image_and_the_log_behind_it) {
   restart();
   EXPECT_EQ(rm_.state().size(), 350u);
   EXPECT_EQ(rm_.replica().status().recovery.image_txid, image);
-  EXPECT_EQ(rm_.replica().status().recovery.replayed, 50u + 2);
+  EXPECT_EQ(rm_.replica().status().recovery.replayed, 50u + 1);
 }
 
 TEST_F(ReplicaTest, checkpoints_by_itself_and_purges_behind_the_oldest_image_kept) {

@@ -81,10 +81,11 @@ class Remedies(CrewStage):
     def test_poison_transaction_poison_expiry_and_restore(self):
         watch = self.watch("watch")
         self.expect_watched("watch", "")
-        self.varve("submit", *ANNA, "--timeout", 1, request("throw"), status=1)
-        txid = self.named_txid("ha status", r"applied transaction (\d+)")
+        refusal = self.varve("submit", *ANNA, request("throw"), status=1)
+        self.assertIn("so it is skipped", refusal.errors + refusal.text)
         self.restart_all()
-        self.skip(txid)
+        self.leader()
+        self.expect_lease()
 
         self.varve("submit", *ANNA, "--timeout", 3, request("deadlines"), status=(0, 1))
         txid = self.named_txid("ha status", r'applied transaction (\d+).*?expiry of "poison"')

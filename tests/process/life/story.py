@@ -100,6 +100,7 @@ def finalize(cluster):
 
 def poison(cluster):
     """Every replica throws at one transaction. The clients wait until it is skipped."""
+    cluster.varve("ha pause", "--for", "1h")  # or the next leader would skip the transaction
     before = cluster.settle()
     submit = cluster.processes.start("poison", cluster.varve.path, "submit", "--timeout", "1h",
                                      *cluster.bank.poison)
@@ -121,6 +122,8 @@ def poison(cluster):
 
 def skip(cluster):
     cluster.varve("ha skip", "--yes", cluster.ledger.poison_txid)
+    eventually(lambda: cluster.varve("ha transfer", "--to", next(iter(cluster.hosts)).name))
+    cluster.varve("ha resume")
     cluster.stopped_at = None
     cluster.newest_image(at_least=txid_of_kind(cluster, "skip"))  # the next leader makes one
 

@@ -181,7 +181,9 @@ class Tenants(Stage):
         self.leader()
 
         self.poison({"timer": SECRET})
-        self.poison({"poison": SECRET})
+        self.varve("submit", *profile_of(ANN), {"poison": SECRET}, status=1)  # a successor skips it
+        self.leader()
+        self.sweep()
         self.assertIn(MARKER, self.logs())
         self.assertNotIn("a query has no name", self.logs())
 

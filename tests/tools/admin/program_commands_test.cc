@@ -204,6 +204,8 @@ TEST_P(ProgramCommands, R87_skip_brings_unfit_replicas_back_without_a_restart) {
 TEST_P(ProgramCommands, R87_skip_succeeds_when_a_replica_leads_before_the_command_ends) {
   start_all({});
   const TxId poison = submit_poison();
+  ASSERT_FALSE(b().lead());
+  rest();
   ASSERT_TRUE(b().core().unfit());
   // In a shared directory, this makes the writer close slowly.
   world().disk().inject({.op = SimOp::kWrite,
@@ -225,6 +227,9 @@ TEST_P(ProgramCommands, R87_skip_refuses_what_a_replica_has_applied) {
   start_all({});
   start(c(), {.is_mended = true});
   const TxId poison = submit_poison();
+  // They would load an image that has the transaction.
+  a().kill();
+  b().kill();
   lead(c());
   EXPECT_THAT(skip(poison).problems, HasSubstr("rm3 has applied transaction"));
   EXPECT_TRUE(c().core().reign());
