@@ -196,6 +196,11 @@ Task<Result<TxId>> CommitPipeline::append_mark(std::string body) {
   ++marks_waiting_;
   while (!idle()) co_await became_idle_.wait();
   --marks_waiting_;
+  // A broken queue is idle too. The mark would tell each successor that its failure was applied.
+  if (const std::optional<Error> broken = apply_.broken()) {
+    pump();
+    co_return fail(*broken);
+  }
   kj::Promise<Result<TxId>> appended = frame_record(FrameKind::kCheckpointMark, std::move(body));
   pump();
   co_return co_await kj::mv(appended);
