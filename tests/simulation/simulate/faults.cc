@@ -424,12 +424,21 @@ bool lose_the_name_server(Stage& stage) {
   return true;
 }
 
+bool is_listed_with_its_disk(const Node& node) {
+  return node.copy() != nullptr &&
+         std::ranges::any_of(node.configuration().members, [&node](const Member& member) {
+           return member.address == node.address() && member.disk == node.disk_id();
+         });
+}
+
 // Two nodes restart with each other's IP addresses, and the name server still has the old ones.
 bool swap_addresses(Stage& stage) {
   Node& one = *stage.one_of(stage.site->members);
   Node& other = *stage.one_of(stage.site->members);
   const auto& astray = stage.name_server.astray;
   if (&one == &other || astray.contains(one.name()) || astray.contains(other.name())) return false;
+  // A command that makes the journal would note the wrong disk for each name, and so for good.
+  if (!is_listed_with_its_disk(one) || !is_listed_with_its_disk(other)) return false;
   stage.say(fmt::format("the names of {} and {} lead to each other", one.name(), other.name()));
   stage.lead_astray(one.name(), other.name());
   stage.lead_astray(other.name(), one.name());
