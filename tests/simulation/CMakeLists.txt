@@ -82,6 +82,7 @@ if(TARGET varve)
     rotten_sector.cc
     simulate/actions.cc
     simulate/age.cc
+    simulate/apply_failures.cc
     simulate/checkers.cc
     simulate/clock_trial.cc
     simulate/copies.cc
@@ -111,6 +112,7 @@ if(TARGET varve)
     simulate/tally.cc
     simulate/tool.cc
     simulate/trials.cc
+    simulate/verdicts.cc
     simulate/wrong_address.cc)
   target_link_libraries(simulate
     PRIVATE varve_admin_tools varve_repair_tools varve_ha varve_sim varve_seed_program
@@ -131,6 +133,10 @@ if(TARGET varve)
     endfunction()
     varve_story(a_late_answer_of_another_cluster_is_no_false_alarm names-are-mended 6
                 --set journal=pair --set features=off --steps 60)
+    varve_story(a_successor_gets_past_a_bug bug 4)
+    varve_story(an_earlier_failure_of_a_replay_hides_no_repeat bug 4 --set journal=store --steps 12)
+    varve_story(builds_that_disagree_follow_their_leader builds-disagree 3 --steps 8)
+    varve_story(a_lack_of_memory_needs_no_restart memory-returns 4)
     varve_seeds(quick finds_the_loss_without_syncs simulate --seeds 1..3 --sync-is-noop
                 --set journal=file --set faults=off --set actions=off --set trials=off)
     set_tests_properties(simulate.finds_the_loss_without_syncs PROPERTIES

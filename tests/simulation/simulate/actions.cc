@@ -435,6 +435,7 @@ constexpr auto kActions = std::to_array<Event>({
     {"finalize-upgrade", 10, 0, finalize_an_upgrade},
     {"poison", 5, 0, get_past_poison},
     {"bug", 10, 0, meet_a_bug},
+    {"builds-disagree", 8, 0, let_builds_disagree},
     {"fence", 3, kStandbys, fence_the_writer},
     {"checkpoint", 5, 0, make_a_checkpoint},
     {"restart", 4, 0, restart_a_replica},

@@ -36,6 +36,13 @@ void holds_never_overlap(Stage& stage) {
   }
 }
 
+void views_agree_with_the_verdicts(Stage& stage) {
+  for (Host* host : stage.hosts())
+    if (const std::optional<View> view = host->runs() ? host->new_view() : std::nullopt)
+      stage.history.verdicts.shown("a view of " + host->name(), view->txid(),
+                                   Tally::effects_in(*view->state()));
+}
+
 // --- After each step ---
 
 void a_purged_log_has_its_image(Stage& stage) {
@@ -193,6 +200,7 @@ void a_backup_has_what_it_promised(Stage& stage) {
 constexpr auto kEachTick = std::to_array<Checker>({
     holds_never_overlap,
     a_watch_has_one_request,
+    views_agree_with_the_verdicts,
 });
 
 constexpr auto kEachStep = std::to_array<Checker>({

@@ -585,6 +585,7 @@ constexpr auto kFaults = std::to_array<Event>({
     {"wall-clock-jumps", 2, 0, jump_wall_clock},
     {"late-timers", 2, 0, delay_timers},
     {"old-program", 8, 0, start_an_old_program, "upgrade"},
+    {"out-of-memory", 6, 0, run_out_of_memory},
     {"node-killed", 6, kNodes, kill_a_node},
     {"node-without-power", 6, kNodes, cut_power_of_a_node},
     {"node-sleeps", 3, kNodes, put_a_node_to_sleep},

@@ -1,10 +1,13 @@
 // What a seed switches on or off for all its time.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
+#include "base/bytes.h"
 #include "base/result.h"
-#include "journal/kinds/journal_kind.h"
+#include "library/api/confirmed_frames.h"
 #include "library/roles/replica_core.h"
 #include "library/wire/submit_wire.h"
 #include "tests/simulation/simulate/stage.h"
@@ -106,9 +109,10 @@ Task<void> read_latest_at(Stage& stage, Host& host) {
     co_return;
   }
   stage.count("latest views");
-  // A poison transaction may have followed. Then no view is taken of the state.
+  // An apply() may have failed half way since. Then no view is taken of the state.
   const StateMark shown = host.state().mark();
-  if (!host.core().unfit() && !stage.history.has(shown) && !(was_right && shown == asked))
+  if (!host.core().unfit() && host.core().is_readable() && !stage.history.has(shown) &&
+      !(was_right && shown == asked))
     stage.judge.broken(host.name() + " gives a latest view of another history");
   stage.history.gave_latest(host.name(), due, *latest);
 }
@@ -132,16 +136,31 @@ void read_latest(Stage& stage, Launch& launch) {
   });
 }
 
-// Always ends with an error.
+void report_verdicts(Stage& stage, const FrameView& frame, const std::vector<TxId>& skipped) {
+  if (frame.header->frame_kind() != FrameKind::kData) return;
+  for (TransactionCursor one = frame.transactions(); one.next();)
+    if (const std::optional<Verdicts::Id> id = risky_id_in(as_text(one.bytes())))
+      stage.history.verdicts.read("a reader of the log", *id, one.txid(),
+                                  !std::ranges::contains(skipped, one.txid()));
+}
+
+// It reads as a LogReader does, and always ends with an error.
 Task<Result<void>> follow_the_log(Stage& stage, Seams seams, JournalUrl url, TxId& next) {
   FollowFrom from;
   from.txid = next;
-  CO_ASSIGN_OR_RETURN(JournalFollower follower, co_await kind_of(url).follow(seams, url, from));
-  for (bool begun = false;; begun = true) {
-    CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await follower.frames->next());
-    if (begun && frames.front().header->first() != next)
+  ConfirmedFrames reader(seams, url, from);
+  CO_TRY(co_await reader.begin());
+  for (bool begun = false;;) {
+    CO_ASSIGN_OR_RETURN(const ConfirmedFrames::Batch batch,
+                        co_await reader.take(seams.clock.now() + 1min));
+    const std::vector<FrameView>& frames = batch.frames;
+    if (frames.empty()) continue;
+    if (std::exchange(begun, true) && frames.front().header->first() != next)
       stage.judge.broken(fmt::format("a reader of the log misses txid {}", next.value));
-    for (const FrameView& frame : frames) report_frame(stage, "a reader of the log", frame);
+    for (const FrameView& frame : frames) {
+      report_frame(stage, "a reader of the log", frame);
+      report_verdicts(stage, frame, batch.skipped);
+    }
     next = frames.back().header->last().next();
     stage.count("frames that readers got", frames.size());
   }

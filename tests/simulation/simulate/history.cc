@@ -177,6 +177,7 @@ void History::gave_latest(const std::string& who, TxId due, TxId given) {
 void History::may_lose_behind(TxId kept) {
   ++setbacks_;
   kept_ = kept;
+  verdicts.forget_after(kept);
   visible_ = TxId();
 }
 
@@ -188,6 +189,7 @@ void History::go_back_to(StateMark state) {
   }
   hashes_.erase(hashes_.upper_bound(last_txid()), hashes_.end());
   visible_ = std::min(visible_, last_txid());
+  verdicts.forget_after(last_txid());
   tickets_.clear();
   epochs_.clear();
 }

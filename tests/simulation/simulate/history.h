@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "tests/simulation/simulate/judge.h"
+#include "tests/simulation/simulate/verdicts.h"
 #include "varve/engine.h"
 
 namespace varve::sim {
@@ -42,7 +43,7 @@ class History {
     std::string text;
   };
 
-  explicit History(Judge& judge) : judge_(judge) {}
+  explicit History(Judge& judge) : verdicts(judge), judge_(judge) {}
 
   // --- Submitters. Each life of a process is another one. ---
   std::size_t new_submitter();
@@ -86,6 +87,8 @@ class History {
   StateMark state_at(TxId txid) const;
   Epoch highest_epoch() const { return epochs_.empty() ? Epoch() : *epochs_.rbegin(); }
   std::uint64_t reigns() const { return reigns_; }
+
+  Verdicts verdicts;  // of the transactions that have no place here
 
  private:
   static constexpr std::uint64_t kNotYet = UINT64_MAX;

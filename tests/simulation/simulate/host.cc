@@ -34,6 +34,7 @@ Launch launch_of(Stage& stage, Host& host) {
   options.arbiter = stage.site->arbiter();
   options.image_directory = host.images();
   options.writer_name = host.name();
+  options.build = stage.programs.build_name_of(host.name());
   options.store_lease = stage.lease;
   // A note in a shared directory takes several syncs.
   if (stage.site->has(kFileServer))
@@ -148,6 +149,7 @@ struct Host::Life {
   Tasks wakes;
   SubmitQueue queue;
   PublishedView published;
+  std::weak_ptr<const StateView> seen;    // by new_view()
   std::shared_ptr<const ReignHold> hold;  // of its last reign
   std::vector<Epoch> terms;
   RoleEvents::Stopped stopped;  // while its standby() blocks
@@ -283,6 +285,13 @@ Tally& Host::state() const {
   return *life_->launch.state;
 }
 
+std::optional<View> Host::new_view() {
+  const View view = life_->published.peek();
+  if (view.state() == nullptr || view.state() == life_->seen.lock()) return std::nullopt;
+  life_->seen = view.state();
+  return view;
+}
+
 std::optional<Epoch> Host::reign() const {
   return runs() ? core().reign() : std::nullopt;
 }
@@ -324,7 +333,9 @@ void Host::submit_in_a_term() {
 
 // Rule U9.
 void Host::check_acknowledged(TxId txid) {
-  if (life_->launch.roles.forward && !life_->closing && life_->published.newest().txid() < txid)
+  if (!life_->launch.roles.forward || life_->closing) return;
+  // While the state is being replaced, Replica::view() waits for the next view.
+  if (const View view = life_->published.newest(); view.state() != nullptr && view.txid() < txid)
     stage().judge.broken(fmt::format("the view of {} lacks its own txid {}", name(), txid.value));
 }
 

@@ -44,7 +44,8 @@ class Sender : public Process {
   void submit(Fitness fitness = Fitness::kFit, std::size_t padding = 0,
               const std::function<void()>& when_acknowledged = nullptr);
   bool has_heard_all() const;
-  // Precondition: it runs.
+  // Precondition of these: it runs. The history hears nothing of enqueue().
+  virtual void enqueue(const std::string& transaction, Engine::Completion done) = 0;
   virtual void ask(Query query) = 0;
   virtual ChangeSource& changes() = 0;
 
@@ -55,7 +56,6 @@ class Sender : public Process {
   // `patient`: it sends each transaction again until it has an answer.
   void begin_life(bool patient);
   void lose_patience() { patient_ = false; }
-  virtual void enqueue(const std::string& transaction, Engine::Completion done) = 0;
   virtual void check_acknowledged(TxId /*txid*/) {}
 
  private:
@@ -90,6 +90,9 @@ class Host final : public Sender {
   ReplicaCore& core() const;
   Status status() const;
   Tally& state() const;
+  // The newest view, unless an earlier call has returned it.
+  std::optional<View> new_view();
+  void enqueue(const std::string& transaction, Engine::Completion done) override;
   void ask(Query query) override;
   ChangeSource& changes() override;
   std::size_t watches_of_connection_max() const;
@@ -113,7 +116,6 @@ class Host final : public Sender {
 
   Task<Result<void>> open() override;
   void drop() override;
-  void enqueue(const std::string& transaction, Engine::Completion done) override;
   void check_acknowledged(TxId txid) override;
   void begin_backup();
   Task<void> stand();
@@ -131,13 +133,13 @@ class Client final : public Sender {
   ~Client() noexcept override;
 
   bool may_submit() const override { return is_awake(); }
+  void enqueue(const std::string& transaction, Engine::Completion done) override;
   void ask(Query query) override;
   ChangeSource& changes() override;
 
  private:
   Task<Result<void>> open() override;
   void drop() override;
-  void enqueue(const std::string& transaction, Engine::Completion done) override;
 
   std::unique_ptr<SimClient> client_;
   std::unique_ptr<SimReader> reader_;  // since its first query

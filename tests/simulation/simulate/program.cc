@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <new>
 #include <stdexcept>
 
 #include "base/bytes.h"
@@ -24,9 +25,31 @@ std::string text_in_history(Bytes transaction) {
                      message.root<books2::Operation>().getBonus().getAmount());
 }
 
+std::string risky_text(Verdicts::Id id) {
+  return fmt::format("risk{}", id);
+}
+
+std::optional<Verdicts::Id> risky_id_in(std::string_view text) {
+  if (!text.starts_with("risk")) return std::nullopt;
+  return std::stoul(std::string(text.substr(4)));
+}
+
+std::string build_name(Build build, unsigned revision) {
+  return fmt::format("{}.{}", std::to_underlying(build), revision);
+}
+
 Build Programs::build_of(const std::string& host) const {
   const auto found = unusual.find(host);
   return found == unusual.end() ? usual : found->second;
+}
+
+unsigned Programs::revision_of(const std::string& host) const {
+  const auto found = other_revisions.find(host);
+  return found == other_revisions.end() ? revision : found->second;
+}
+
+std::string Programs::build_name_of(const std::string& host) const {
+  return build_name(build_of(host), revision_of(host));
 }
 
 Program::Program(Stage& stage, Host& host)
@@ -34,6 +57,7 @@ Program::Program(Stage& stage, Host& host)
       stage_(stage),
       host_(host),
       build_(stage.programs.build_of(host.name())),
+      build_name_(stage.programs.build_name_of(host.name())),
       roster_(stage.plan.is_on("workers") ? std::make_unique<Roster>(stage, *this) : nullptr) {}
 
 Program::~Program() = default;
@@ -54,8 +78,8 @@ Reply Program::apply(TxId txid, Bytes transaction) {
     meet_poison(txid, text);
     return {};
   }
-  if (text.starts_with("bug")) {
-    meet_bug(std::stoul(text.substr(3)));
+  if (const std::optional<Verdicts::Id> id = risky_id_in(text)) {
+    meet_risk(txid, *id);
     return {};
   }
   if (build_ == Build::kFirst && static_cast<Fitness>(text.front()) == Fitness::kNew)
@@ -75,32 +99,65 @@ Reply Program::apply(TxId txid, Bytes transaction) {
   return reply;
 }
 
-void Program::meet_bug(std::size_t number) {
-  Bug& bug = stage_.programs.bugs.at(number);
-  if (bug.is_mended || (!bug.only_at.empty() && bug.only_at != host_.name()))
-    return add_bug(number);
-  stage_.programs.poisoned.insert(host_.name());
-  if (bug.kills == host_.name()) stage_.programs.dead.insert(std::exchange(bug.kills, ""));
-  detail::MachineHooks::of(*this).has_undone = true;
-  throw std::domain_error("a bug");
+void Program::meet_risk(TxId txid, Verdicts::Id id) {
+  const Programs& programs = stage_.programs;
+  stage_.history.verdicts.met(id, txid);
+  const auto say = [&](std::string_view what) {
+    if (stage_.traces())
+      stage_.say(
+          fmt::format("{} {} risky transaction {}, txid {}", host_.name(), what, id, txid.value));
+  };
+  if (const auto lack = programs.short_of_memory.find(host_.name());
+      lack != programs.short_of_memory.end()) {
+    say("lacks the memory for");
+    prepare_to_throw(lack->second);
+    throw std::bad_alloc();
+  }
+  for (const Bug& bug : programs.bugs) {
+    if (bug.build != build_name_ || !bug.transactions.contains(id)) continue;
+    if (!bug.only_at.empty() && bug.only_at != host_.name()) continue;
+    say("throws at");
+    prepare_to_throw(bug.is_undone);
+    // Varve must judge an exception by its type, and not by these words.
+    throw std::domain_error("fork: Cannot allocate memory");
+  }
+  say("applies");
+  add_effect(id);
+}
+
+void Program::prepare_to_throw(bool undoes) {
+  detail::MachineHooks::of(*this).has_undone = undoes;
+  if (!undoes) leave_half_done();
+  if (stage_.programs.doomed_leaders == 0 || !host_.is_awake() || !host_.leads()) return;
+  --stage_.programs.doomed_leaders;
+  stage_.count("leaders that died before a skip");
+  stage_.keep_down(host_);
+  if (stage_.random().percent(50)) return die();
+  stage_.say(host_.name() + " loses its power in apply()");
+  stage_.keep_down(host_.disk_owner());
+  host_.machine().power_off();
+  host_.disk_owner().machine().power_off();
+}
+
+// No callback may destroy its own process. So the process stands still until the next tick.
+void Program::die() {
+  stage_.say(host_.name() + " dies in apply()");
+  host_.machine().suspend();
+  stage_.programs.dead.insert(host_.name());
 }
 
 void Program::meet_poison(TxId txid, const std::string& text) {
   Programs& programs = stage_.programs;
-  const auto poison = programs.poisons.find(text);
-  if (poison == programs.poisons.end()) return;
-  if (std::next(poison) == programs.poisons.end()) programs.poisoned_at = txid;
-  programs.poisoned.insert(host_.name());
-  if (poison->second) {
-    host_.pages().end_process();
-    programs.dead.insert(host_.name());
-  }
+  if (!programs.poisons.contains(text)) return;
+  if (text == *programs.poisons.rbegin()) programs.poisoned_at = txid;
+  host_.pages().end_process();
+  die();
   leave_half_done();
   throw std::domain_error(text);
 }
 
 void Program::add_checksums(std::vector<PartChecksum>& parts) const {
-  parts.push_back({"tally", mark().hash + steps() + bugs()});
+  parts.push_back({"tally", mark().hash + steps() + effects()});
 }
 
 namespace {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -28,29 +29,47 @@ enum class Build : std::uint8_t { kFirst, kNewSchema, kTwoVersions };
 std::string bytes_in_log(const std::string& text);
 std::string text_in_history(Bytes transaction);
 
-// A transaction at which apply() throws, and which the state undoes. Its text is "bugNUMBER".
+// A transaction at which apply() may fail (verdicts.h). Each needs much memory.
+std::string risky_text(Verdicts::Id id);
+std::optional<Verdicts::Id> risky_id_in(std::string_view text);
+
+// For Options::build. The revisions of a build differ only in their bugs.
+std::string build_name(Build build, unsigned revision);
+
+// The apply() of one build throws at some transactions.
 struct Bug {
-  bool is_mended = false;
-  std::string only_at;                   // a host; empty: all
-  std::string kills;                     // a host that dies before it can skip the transaction
-  std::optional<bool> has_taken_effect;  // as its submitter was told
+  std::string build;
+  bool is_undone = true;
+  std::string only_at{};  // a host; empty: all
+  Verdicts::Witness witness = Verdicts::Witness::kAnybody;
+  std::set<Verdicts::Id> transactions{};
 };
 
 struct Programs {
   Build build_of(const std::string& host) const;
+  unsigned revision_of(const std::string& host) const;
+  std::string build_name_of(const std::string& host) const;
 
   Build usual = Build::kFirst;
   Build newest = Build::kFirst;          // that any host ever had
   std::map<std::string, Build> unusual;  // by host
   std::uint64_t outdated = 0;            // how often a host had to get the newest one
+  std::uint64_t installs = 0;            // how often a host has got another one
 
-  // apply() fails at these; true: the process dies. No other has an effect on the state.
-  std::map<std::string, bool> poisons;
+  unsigned revision = 0;                            // the usual one
+  unsigned revisions = 0;                           // the highest one
+  std::map<std::string, unsigned> other_revisions;  // by host
+
+  // The process dies in the apply() of these. No other poison has an effect on the state.
+  std::set<std::string> poisons;
   std::optional<TxId> poisoned_at;
-  std::set<std::string> poisoned;  // hosts
-  std::set<std::string> dead;      // these have died in apply() since the last tick
+  std::set<std::string> dead;  // these hosts have died in apply() since the last tick
 
   std::vector<Bug> bugs;
+  std::map<std::string, bool> short_of_memory;  // by host; true: it undoes the transaction
+  unsigned doomed_leaders = 0;                  // the next ones die when their apply() throws
+  // The completion of each risky transaction has a copy.
+  std::shared_ptr<void> unanswered = std::make_shared<bool>();
 
   std::chrono::nanoseconds apply_time{0};
 
@@ -75,12 +94,15 @@ class Program final : public Tally {
   void reset() override;
 
  private:
-  void meet_bug(std::size_t number);
+  void meet_risk(TxId txid, Verdicts::Id id);
+  void prepare_to_throw(bool undoes);
+  void die();
   void meet_poison(TxId txid, const std::string& text);
 
   Stage& stage_;
   Host& host_;
   const Build build_;
+  const std::string build_name_;
   const std::unique_ptr<Roster> roster_;  // null: the seed has no workers
 };
 
@@ -89,8 +111,17 @@ void submit_new_operations(Stage& stage);
 bool upgrade_the_program(Stage& stage);
 bool start_an_old_program(Stage& stage);
 bool get_past_poison(Stage& stage);
-bool meet_a_bug(Stage& stage);
+// These end each process that has another revision.
+void install_revision(Stage& stage, Host& host, unsigned revision);
+void install_revision_everywhere(Stage& stage, unsigned revision);
 void tend_the_programs(Stage& stage);
 void replays_gave_the_same_states(Stage& stage);
+
+// apply_failures.cc
+bool meet_a_bug(Stage& stage);
+bool let_builds_disagree(Stage& stage);
+bool run_out_of_memory(Stage& stage);
+bool wait_out_a_lack_of_memory(Stage& stage);
+void submit_while_memory_is_short(Stage& stage);
 
 }  // namespace varve::sim

@@ -1,4 +1,4 @@
-// What an operator does with the user's program: upgrades, rollbacks, bugs and poison transactions.
+// What an operator does with the user's program: upgrades, rollbacks and poison transactions.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,6 +20,7 @@ void install(Stage& stage, Host& host, Build build) {
   if (programs.build_of(host.name()) == build) return;
   stage.say(fmt::format("{} gets build {}", host.name(), static_cast<int>(build)));
   programs.unusual[host.name()] = build;
+  ++programs.installs;
   programs.newest = std::max(programs.newest, build);
   host.kill();
 }
@@ -41,14 +42,6 @@ bool is_outdated(const Host& host) {
   std::string problem = host.problem();
   if (host.runs()) problem = host.core().unfit().value_or(Error(ErrorCode::kIo, "")).text();
   return problem.find("outdated") != problem.npos || problem.find("a newer") != problem.npos;
-}
-
-void restart_the_poisoned(Stage& stage) {
-  for (Process* process : stage.processes()) {
-    if (!stage.programs.poisoned.contains(process->name())) continue;
-    process->kill();
-    process->pages().lose_all();  // all simulated builds have one id
-  }
 }
 
 // The Skip record of a run with an unknown outcome may be committed, and purged since. The command
@@ -119,76 +112,50 @@ bool start_an_old_program(Stage& stage) {
   return true;
 }
 
+void install_revision(Stage& stage, Host& host, unsigned revision) {
+  if (stage.programs.revision_of(host.name()) == revision) return;
+  stage.say(fmt::format("{} gets revision {}", host.name(), revision));
+  stage.programs.other_revisions[host.name()] = revision;
+  host.kill();
+}
+
+void install_revision_everywhere(Stage& stage, unsigned revision) {
+  for (Host* host : stage.hosts()) install_revision(stage, *host, revision);
+  stage.programs.revision = revision;
+  stage.programs.other_revisions.clear();
+}
+
+// The transaction ends the process of each build (protocol R87). Replicas of its leader's build
+// skip it by themselves. Those of another build cannot know whether it was acknowledged, and wait
+// for an operator.
 bool get_past_poison(Stage& stage) {
   Host* active = stage.leader();
   if (active == nullptr || !active->may_submit()) return false;
   Programs& programs = stage.programs;
   const std::string poison = fmt::format("poison{:020}", stage.now().count());
-  programs.poisons[poison] = stage.random().percent(50);
+  programs.poisons.insert(poison);
   programs.poisoned_at.reset();
-  programs.poisoned.clear();
+  const std::uint64_t installs = programs.installs;
+  const bool had_other_build = !programs.unusual.empty();
   const SubmissionId id{{stage.random().uuid(), active->core().applied()}, 1};
   active->submit_numbered(id, poison, [](const Result<Committed>&) {});
   stage.work();
   stage.pass(stage.up_to(stage.busy_time()));
+  const bool gets_other_build = stage.random().percent(50);
+  if (gets_other_build) install_revision_everywhere(stage, ++programs.revisions);
   stage.strike();
   stage.pass(stage.up_to(stage.lease + 1s));
-  if (programs.poisoned_at && stage.random().percent(70)) {
+  if (!gets_other_build && programs.installs == installs && !had_other_build) {
+    stage.count("poison that needs no operator");
+  } else if (programs.poisoned_at && stage.random().percent(70)) {
     stage.count("poison that is skipped");
     skip_poison(stage, programs.poisoned_at.value_or(TxId()));
   } else {
     stage.count("poison that is mended");
     programs.poisons.erase(poison);
-    restart_the_poisoned(stage);
+    install_revision_everywhere(stage, ++programs.revisions);
   }
   stage.settle();
-  return true;
-}
-
-// Protocol R152 to R155. Only a bug of all replicas, amid no other fault, must need no operator.
-bool meet_a_bug(Stage& stage) {
-  Programs& programs = stage.programs;
-  const std::size_t number = programs.bugs.size();
-  if (number == 64) return false;
-  stage.settle();
-  Host* active = stage.leader();
-  if (active == nullptr || !active->may_submit()) return false;
-  Bug bug;
-  if (stage.random().percent(40)) bug.only_at = stage.one_of(stage.hosts())->name();
-  if (stage.random().percent(40)) bug.kills = active->name();
-  programs.bugs.push_back(bug);
-  programs.poisoned.clear();
-  const Time began = stage.now();
-  const std::uint64_t setbacks = stage.history.setbacks();
-  stage.work();
-  active->submit_numbered({{stage.random().uuid(), active->core().applied()}, 1},
-                          fmt::format("bug{}", number),
-                          [&programs, number](const Result<Committed>& result) {
-                            if (result || result.error().cause() == ErrorCause::kSkipped)
-                              programs.bugs.at(number).has_taken_effect = result.has_value();
-                          });
-  stage.work();
-  stage.pass(stage.up_to(stage.busy_time()));
-  const bool is_struck = stage.random().percent(40) && stage.strike();
-  stage.pass(stage.up_to(stage.lease + 1s));
-  if (is_struck || !bug.only_at.empty() || !stage.is_calm_since(began)) {
-    stage.count("bugs that are mended");
-    programs.bugs.at(number).is_mended = true;
-    restart_the_poisoned(stage);
-  } else {
-    stage.count(bug.kills.empty() ? "bugs that are skipped" : "bugs before a failover");
-  }
-  stage.settle();
-  std::optional<bool> expected;
-  if (stage.history.setbacks() == setbacks) expected = programs.bugs.at(number).has_taken_effect;
-  for (const Host* host : stage.hosts()) {
-    if (!host->runs()) continue;
-    const bool has_it = ((host->state().bugs() >> number) & 1U) != 0;
-    demand(has_it == expected.value_or(has_it),
-           fmt::format("{} differs from the others or from the reply at bug {}", host->name(),
-                       number));
-    expected = has_it;
-  }
   return true;
 }
 

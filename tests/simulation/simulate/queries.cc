@@ -48,6 +48,9 @@ void check_answer(Stage& stage, const AskedQuery& asked, const Result<Answer>& a
   if (!stage.history.may_show(answer->txid, shown))
     stage.judge.broken(fmt::format("{} has an answer of another state than that of txid {}", who,
                                    answer->txid.value));
+  const std::string& data = answer->reply.data;
+  stage.history.verdicts.shown("an answer to " + who, answer->txid,
+                               std::stoull(data.substr(data.find(' '))));
   const auto* at_least = std::get_if<AtLeast>(&asked.wanted);
   if (at_least == nullptr)
     stage.history.gave_latest("a query of " + who, asked.due, answer->txid);

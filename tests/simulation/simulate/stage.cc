@@ -346,7 +346,6 @@ void Stage::begin_new_history() {
   backups.clear();
   memory.clear();
   programs.poisons.clear();  // the log may end before the record that skips one
-  for (Bug& bug : programs.bugs) bug.is_mended = true;
   if (plan.is_on("running-backup")) vault = new_store("vault");
 }
 
@@ -496,6 +495,7 @@ void Stage::work() {
   }
   for (const Feature& feature : features())
     if (feature.work != nullptr && has(feature.name)) feature.work(*this);
+  submit_while_memory_is_short(*this);
 }
 
 // --- Faults ---

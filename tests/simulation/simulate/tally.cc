@@ -1,5 +1,7 @@
 #include "tests/simulation/simulate/tally.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstring>
 #include <stdexcept>
@@ -60,7 +62,11 @@ Result<Reply> Tally::query(const StateView& view, Bytes question) const {
   if (as_text(question) == "throw") throw std::domain_error("a bad query");
   if (as_text(question) == "quiet") return Reply();
   const StateMark mark = static_cast<const Frozen&>(view).state.mark;
-  return Reply{mark.transactions, std::to_string(mark.hash)};
+  return Reply{mark.transactions, fmt::format("{} {}", mark.hash, effects_in(view))};
+}
+
+Verdicts::Effects Tally::effects_in(const StateView& view) {
+  return static_cast<const Frozen&>(view).state.effects;
 }
 
 void Tally::save(std::shared_ptr<const StateView> view, ImageSink& sink) const {

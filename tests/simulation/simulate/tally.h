@@ -26,7 +26,8 @@ class Tally : public StateMachine {
 
   std::uint64_t steps() const { return state_.steps; }  // of upgrade()
 
-  std::uint64_t bugs() const { return state_.bugs; }  // a bit for each that has taken effect
+  Verdicts::Effects effects() const { return state_.effects; }
+  static Verdicts::Effects effects_in(const StateView& view);
 
   bool picky = false;  // it refuses the doubtful transactions too
 
@@ -34,7 +35,7 @@ class Tally : public StateMachine {
   Result<void> validate(Bytes transaction) const override;
   Reply apply(TxId txid, Bytes transaction) override;
   std::shared_ptr<const StateView> freeze() override;
-  // The question "throw" fails. The answer to any other is the mark.
+  // The question "throw" fails. The answer to any other is the mark and the effects.
   Result<Reply> query(const StateView& view, Bytes question) const override;
   void save(std::shared_ptr<const StateView> view, ImageSink& sink) const override;
   Result<void> load(ImageSource& source) override;
@@ -44,7 +45,7 @@ class Tally : public StateMachine {
 
  protected:
   void leave_half_done() { ++state_.mark.hash; }
-  void add_bug(std::size_t number) { state_.bugs |= std::uint64_t{1} << number; }
+  void add_effect(Verdicts::Id id) { state_.effects = history_.verdicts.after(state_.effects, id); }
 
  private:
   struct State {
@@ -52,7 +53,7 @@ class Tally : public StateMachine {
     std::uint64_t flaw = 0;
     std::uint64_t steps = 0;
     std::uint64_t ballast_bytes = 0;
-    std::uint64_t bugs = 0;
+    Verdicts::Effects effects = 0;
   };
   struct Frozen final : StateView {
     State state;

@@ -693,6 +693,7 @@ constexpr auto kTrials = std::to_array<Event>({
     {"take-over-in-time", 4, kElections, take_over_in_time},
     {"standby-needs-the-archive", 8, kStore | kArchive, take_over_beside_a_stalled_standby},
     {"damaged-memory", 4, kElections | kThreeReplicas, damage_a_memory},
+    {"memory-returns", 8, 0, wait_out_a_lack_of_memory},
     {"only-a-majority-works", 8, kThreeNodes, break_all_but_a_majority},
     {"leader-dies-in-a-ring", 5, kThreeNodes, kill_the_leader_in_a_ring},
     {"leader-loses-large-packets", 4, kThreeNodes, lose_large_packets_of_the_leader},
