@@ -57,6 +57,7 @@ Task<Result<void>> ConfirmedFrames::scout() {
   while (reached < follower_.status.last) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await ahead.frames->next());
     if (frames.empty()) break;
+    if (scouted_from_ == TxId()) scouted_from_ = frames.front().header->first();
     for (const FrameView& frame : frames) note(frame);
     reached = frames.back().header->last();
   }
@@ -103,6 +104,10 @@ Task<Result<ConfirmedFrames::Batch>> ConfirmedFrames::take(std::chrono::nanoseco
     Result<std::vector<FrameView>> frames = *std::exchange(got_, std::nullopt);
     tasks_.add(read());
     if (!frames) co_return fail(frames.error());
+    // The scout may have asked a node that has purged more. It has then missed the skips of these
+    // frames, and its later records would confirm them.
+    if (!frames->empty() && frames->front().header->first() < std::exchange(scouted_from_, TxId()))
+      later_ = LaterRecords();
     for (FrameView& frame : *frames) {
       note(frame);
       waiting_.push_back(std::move(frame));

@@ -50,6 +50,7 @@ class ConfirmedFrames {
   const FollowFrom from_;
   JournalFollower follower_;
   LaterRecords later_;
+  TxId scouted_from_;  // the scout's first txid, until the follower has its own first frame
   bool has_checksums_ = false;  // an older log never shows what its leader has applied
   std::deque<FrameView> waiting_;
   std::optional<Result<std::vector<FrameView>>> got_;
