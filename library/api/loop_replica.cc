@@ -220,8 +220,7 @@ void LoopReplica::pump() {
 // --- Hangs ---
 
 void LoopReplica::note_beat() {
-  const std::optional<Error> hang =
-      has_core() ? core().teller().stopping_for(std::chrono::seconds(1)) : std::nullopt;
+  const std::optional<Error> hang = has_core() ? replica_->hang() : std::nullopt;
   const std::scoped_lock lock(looking_);
   hang_ = hang ? hang->text() : "";
 }

@@ -27,14 +27,17 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       options_(std::move(options)),
       users_queue_(queue),
       machine_(machine),
+      query_workers_(seams.clock, query_workers, options_.queries.time_max),
+      call_workers_(seams.clock,
+                    options_.call_workers == nullptr ? query_workers : *options_.call_workers,
+                    options_.queries.time_max),
       queries_(
-          seams.clock, query_workers, std::bind_front(run_query, std::cref(machine)),
+          seams.clock, query_workers_, std::bind_front(run_query, std::cref(machine)),
           [this](Freshness wanted) { return view_for_queries(wanted); }, options_.queries),
       calls_(
-          seams.clock, options_.call_workers == nullptr ? query_workers : *options_.call_workers,
-          machine, [this](Freshness wanted) { return view_for_queries(wanted, true); },
-          options_.queries),
-      changes_(seams.clock, query_workers,
+          seams.clock, call_workers_, machine,
+          [this](Freshness wanted) { return view_for_queries(wanted, true); }, options_.queries),
+      changes_(seams.clock, query_workers_,
                {machine, [this](Freshness wanted) { return view_for_queries(wanted); },
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); },
                 [this] { return core_.is_loading(); }},
@@ -54,6 +57,21 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       election_(seams, core_, options_.election) {
   core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); },
                       [this] { return wait_causes_.recent(seams_.clock.now()); });
+  election_.look_for_hang_with([this] { return stuck_threads(); });
+}
+
+std::optional<Error> ServingReplica::stuck_threads() {
+  const bool of_queries = query_workers_.are_stuck();
+  if (!call_workers_.are_stuck() && !of_queries) return std::nullopt;
+  return Error(ErrorCode::kBusy,
+               fmt::format("all its threads for {} are stuck, each for longer than query_time_max",
+                           of_queries ? "queries" : "calls"));
+}
+
+std::optional<Error> ServingReplica::hang() {
+  constexpr std::chrono::seconds kLongStop{1};
+  if (std::optional<Error> stuck = stuck_threads()) return stuck;
+  return core_.teller().stopping_for(kLongStop);
 }
 
 // Each place at which this replica can keep a worker waiting (R107).

@@ -21,6 +21,7 @@
 #include "library/client/submitter.h"
 #include "library/query/call_runner.h"
 #include "library/query/change_finder.h"
+#include "library/query/watched_workers.h"
 #include "library/replica/port_probes.h"
 #include "library/roles/election.h"
 #include "library/roles/replica_core.h"
@@ -93,6 +94,8 @@ class ServingReplica final : public QueryTaker {
   void pump();
   // That of the core, with what the election knows.
   Status status() const;
+  // The program's code that has not returned in time, while the loop runs (protocol R175).
+  std::optional<Error> hang();
   // Precondition: the user's queue is closed.
   Task<Result<void>> close();
 
@@ -100,6 +103,7 @@ class ServingReplica final : public QueryTaker {
   RoleEvents with_own_events(RoleEvents events);
   SubmitQueue& choose_leader_queue();
   submit_wire::Standing standing();
+  std::optional<Error> stuck_threads();
   void announce();
   void begin_forwarding();
   void close_requests();
@@ -120,6 +124,8 @@ class ServingReplica final : public QueryTaker {
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;
   Tasks wakes_;  // the pending wake-ups of own_queue_
+  WatchedWorkers query_workers_;
+  WatchedWorkers call_workers_;
   QueryRunner queries_;
   CallRunner calls_;
   ChangeFinder changes_;

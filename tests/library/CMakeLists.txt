@@ -52,6 +52,7 @@ varve_test(hosts
     golden_lease_test.cc
     bad_network_test.cc
     readiness_rules_test.cc
+    hang_rules_test.cc
     note_election_test.cc
     program_upgrade_test.cc
     program_guards_test.cc
