@@ -60,6 +60,18 @@ set_tests_properties(health.service health.daemons health.pair_and_zk health.sha
   health.no_false_alarm PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 2400 LABELS long)
 set_tests_properties(health.no_false_alarm PROPERTIES RUN_SERIAL TRUE)
 
+# The arguments are those of tests/process/service/stage.py.
+foreach(class OneHost Hangs Stops)
+  string(TOLOWER health.${class} name)
+  add_test(NAME ${name}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/manual/own_ports ${CMAKE_CURRENT_SOURCE_DIR}/hangs.py
+            $<TARGET_FILE_DIR:varve> $<TARGET_FILE:faulty> unused ${class})
+  set_tests_properties(${name} PROPERTIES
+    ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/process/service
+    RESOURCE_LOCK usual_ports SKIP_RETURN_CODE 77 TIMEOUT 1200)
+endforeach()
+set_tests_properties(health.hangs health.stops PROPERTIES LABELS long)
+
 add_test(NAME health.commands
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands.py $<TARGET_FILE_DIR:varve> $<TARGET_FILE:faulty>)
 set_tests_properties(health.commands PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 2400 LABELS long)
