@@ -45,6 +45,7 @@ class BackupThread;
 struct NamedHealth {
   std::string replica;  // its name in the elections
   wire::ReplicaHealth health;
+  std::string awaited_contact;  // see PortProbes
 };
 
 class LoopReplica final : public Replica {

@@ -83,7 +83,8 @@ RequestCounts LoopReplica::request_counts() const {
 NamedHealth LoopReplica::health() const {
   return ask<NamedHealth>("health",
                           [this]() -> kj::Promise<Result<NamedHealth>> {
-                            return Result<NamedHealth>(NamedHealth{name_, core().health()});
+                            return Result<NamedHealth>(
+                                NamedHealth{name_, core().health(), replica_->awaited_contact()});
                           })
       .value_or(NamedHealth());
 }

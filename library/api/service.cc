@@ -430,7 +430,8 @@ class WholeService final : public Service {
     if (!replica_is_watched()) return;
     mirror_.note(replica_->status());
     const NamedHealth own = replica_->health();
-    mirror_.note_health(journal_label(options_.engine.journal), own.replica, own.health);
+    mirror_.note_health(journal_label(options_.engine.journal), own.replica, own.health,
+                        own.awaited_contact);
     gauges_.refresh(replica_->entries().queries, options_.gauges, options_.engine.log);
     mirror_.note_requests(replica_->request_counts(), api_metrics() + gauges_.text());
   }

@@ -189,7 +189,8 @@ void ReplicaMirror::note_requests(const RequestCounts& counts, const std::string
 }
 
 void ReplicaMirror::note_health(const std::string& journal, const std::string& replica,
-                                const wire::ReplicaHealth& health) {
+                                const wire::ReplicaHealth& health,
+                                const std::string& awaited_contact) {
   const std::vector<HealthFinding> findings = judge_health(health);
   PrometheusWriter out;
   write_health(out, "varve_replica_", {{journal, replica, health, findings}});
@@ -197,6 +198,7 @@ void ReplicaMirror::note_health(const std::string& journal, const std::string& r
   health_metrics_ = out.text();
   const auto worst = std::ranges::find_if(findings, &HealthFinding::makes_unready);
   health_problem_ = worst == findings.end() ? "" : worst->text;
+  awaited_contact_ = awaited_contact;
 }
 
 OwnReplica ReplicaMirror::look(Time at) const {
@@ -225,6 +227,8 @@ OwnReplica ReplicaMirror::look(Time at) const {
     own.problem =
         fmt::format("it catches up, and lacks {} transaction{} that it knows of",
                     status_->behind.transactions, status_->behind.transactions == 1 ? "" : "s");
+  } else {
+    own.problem = awaited_contact_;
   }
   return own;
 }

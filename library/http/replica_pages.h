@@ -39,9 +39,9 @@ class ReplicaMirror {
   void note(Status status, Time at = now());
   // `more` has further metrics as text.
   void note_requests(const RequestCounts& counts, const std::string& more);
-  // The two names are the labels of the metrics.
+  // The two names are the labels of the metrics. For `awaited_contact` see PortProbes.
   void note_health(const std::string& journal, const std::string& replica,
-                   const wire::ReplicaHealth& health);
+                   const wire::ReplicaHealth& health, const std::string& awaited_contact = {});
 
   // Returns the replica's health. The field `journal` is left empty, for the caller to fill in.
   OwnReplica look(Time at = now()) const;
@@ -57,6 +57,7 @@ class ReplicaMirror {
   std::string request_metrics_;
   std::string health_metrics_;
   std::string health_problem_;
+  std::string awaited_contact_;
   bool has_caught_up_ = false;  // at least once since the replica started
 };
 

@@ -89,6 +89,8 @@ class ServingReplica final : public QueryTaker {
   // As query(), for those of this process. A replica that forwards passes its calls to the leader.
   void query_from_here(std::vector<Query> queries);
   RequestCounts counts() const;
+  // See PortProbes. Empty for a replica that nobody probes.
+  std::string awaited_contact() { return ports_ ? ports_->awaited_contact() : std::string(); }
 
   // The user's queue has something.
   void pump();

@@ -225,6 +225,7 @@ class PortRules : public ::testing::Test {
   std::string problem(std::size_t number) {
     return server(number).replica().core().health().client_problem;
   }
+  std::string awaited(std::size_t number) { return server(number).replica().awaited_contact(); }
   // `while_down` gets the next process before its start.
   void restart(std::size_t number, const std::function<void(SimServer&)>& while_down) {
     servers_.at(number - 1) = nullptr;
@@ -322,10 +323,39 @@ TEST_F(PortRules, R163_an_idle_standby_is_ready_only_while_its_forwarder_reaches
   while (!server(leader).leads()) ++leader;
   const std::size_t standby = (leader % 3) + 1;
   EXPECT_THAT(problem(standby), HasSubstr("cannot forward"));
-  EXPECT_EQ(problem(leader), "");
+  EXPECT_EQ(problem(leader) + awaited(leader) + awaited(standby), "");
   network().lead_astray("balancer:7000", "rm" + std::to_string(leader) + ":7000");
   world().run_for(5s);
   EXPECT_EQ(problem(standby), "");
+}
+
+TEST_F(PortRules, R163_a_restarted_standby_is_ready_once_the_leader_has_reached_it) {
+  EXPECT_EQ(awaited(1) + awaited(2) + awaited(3), "");
+  restart(2, [this](SimServer&) { network().block("rm2:7000"); });
+  for (int step = 0; step < 100; ++step) {
+    ASSERT_NE(awaited(2), "") << step;
+    world().run_for(100ms);
+  }
+  EXPECT_EQ(awaited(1) + awaited(3), "");
+  network().heal_all();
+  world().run_for(5s);
+  EXPECT_EQ(awaited(2) + problem(2), "");
+}
+
+TEST_F(PortRules, R163_a_replica_that_nobody_probes_waits_for_no_probe) {
+  servers_[2] = nullptr;
+  servers_[1] = nullptr;
+  restart(1, [](SimServer&) {});
+  world().run_for(5s);
+  EXPECT_EQ(awaited(1), "") << "it is alone";
+  restart(1, [](SimServer& next) {
+    next.roles.listen.clear();
+    next.roles.forward = false;
+  });
+  world().run_for(5s);
+  restart(2, [](SimServer& next) { next.roles.forward = false; });
+  world().run_for(10s);
+  EXPECT_EQ(awaited(2) + problem(2), "") << "its leader does not listen";
 }
 
 TEST_F(PortRules, a_failover_makes_no_replica_unready) {

@@ -197,6 +197,8 @@ TEST(ReplicaReadiness, ends_at_a_refused_write_and_not_at_a_full_disk) {
   health.write_problem = "no room";
   mirror.note_health("rm", "a", health);
   EXPECT_EQ(mirror.look(now).problem, "the journal takes no write: no room");
+  mirror.note_health("rm", "a", {}, "not reached yet");
+  EXPECT_EQ(mirror.look(now).problem, "not reached yet");
   mirror.note_health("rm", "a", {});
   EXPECT_EQ(mirror.look(now).problem, "");
 }
