@@ -206,8 +206,15 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
     stop_as_outdated(txid, *std::move(why));
     return std::nullopt;
   }
-  if (program_.follows_another_build() && !is_fit_to_apply(txid, bytes)) [[unlikely]]
+  try {
+    if (program_.follows_another_build() && !is_fit_to_apply(txid, bytes)) [[unlikely]]
+      return std::nullopt;
+  } catch (const std::exception&) {  // validate() has lacked memory, and has changed nothing
+    ApplyFailure failure = failure_of_apply(txid);
+    failure.is_undone = true;
+    note_failure(std::move(failure), transaction);
     return std::nullopt;
+  }
   Committed done{txid, {}};
   const auto call = [&] { done.reply = machine_.apply(txid, bytes); };
   if (!run(transaction, std::cref(call))) return std::nullopt;
@@ -223,7 +230,7 @@ std::optional<Result<Committed>> LiveState::apply(const TransactionCursor& trans
 // that one, if apply() fails at it.
 bool LiveState::is_fit_to_apply(TxId txid, Bytes transaction) {
   if (options_.accepts_changed_replay) return true;
-  const std::optional<std::string> why = why_invalid(machine_, transaction);
+  const std::optional<std::string> why = why_invalid_or_throw(machine_, transaction);
   if (!why || txid == skip_) return true;
   stop_as_outdated(txid,
                    fmt::format("another build has written it; use that build or a newer one; "

@@ -71,12 +71,21 @@ std::vector<SectionInfo> sections_of(StateMachine& machine) {
 }
 
 std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transaction) {
+  try {
+    return why_invalid_or_throw(machine, transaction);
+  } catch (const std::exception& lack_of_memory) {
+    return text_of_exception(lack_of_memory);
+  }
+}
+
+std::optional<std::string> why_invalid_or_throw(const StateMachine& machine, Bytes transaction) {
   const QueryScope outside(nullptr);  // a call may submit, and validate() may read under a lock
   try {
     const Result<void> valid = machine.validate(transaction);
     return valid ? std::nullopt : std::optional(valid.error().text());
   } catch (const std::exception& error) {
-    return text_of_exception(error);
+    if (is_lack_of_memory(error)) throw;
+    return error.what();
   } catch (...) {
     return "an exception of unknown type";
   }

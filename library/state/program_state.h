@@ -43,6 +43,8 @@ std::vector<SectionInfo> sections_of(StateMachine& machine);
 // Returns the text of the error or exception from validate(); nullopt: the transaction is valid.
 // Any thread may call it.
 std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transaction);
+// The same, but a lack of memory goes on as an exception: it says nothing about the transaction.
+std::optional<std::string> why_invalid_or_throw(const StateMachine& machine, Bytes transaction);
 
 class ProgramState {
  public:
