@@ -159,6 +159,16 @@ TEST(ApplyNotes, R154_the_page_remembers_the_highest_applied_transaction) {
   EXPECT_FALSE(notes.has_applied(TxId{13}));
 }
 
+TEST_F(HealingRules, R155_no_checkpoint_record_follows_a_failure) {
+  const std::size_t host = leader();
+  ASSERT_TRUE(commit("put", "a", 1));
+  servers.at(host)->submit(crew::request("poison", "x"));
+  pass(100us);  // the frame is in flight
+  EXPECT_FALSE(world().wait(core(host).checkpoint()));
+  ASSERT_TRUE(commit("put", "b", 2));
+  expect_healthy_with("a=1 b=2 ");
+}
+
 TEST_F(HealingRules, R170_a_standby_of_another_build_never_applies_a_skipped_transaction) {
   const std::size_t standby = after(leader());
   restart(standby, true);
