@@ -174,7 +174,11 @@ bool run_control(Bytes input) {
   const bool epoch_start = parse_control(decode_epoch_start, bytes.bytes());
   const bool skip = parse_control(decode_skip, bytes.bytes());
   const bool version = parse_control(decode_program_version, bytes.bytes());
-  return configuration || segment_start || epoch_start || skip || version;
+  const bool mark = parse_control(decode_checkpoint_mark, bytes.bytes());
+  const bool expiry = parse_control(decode_expiry, bytes.bytes());
+  const bool checksums = parse_control(decode_checksums, bytes.bytes());
+  return configuration || segment_start || epoch_start || skip || version || mark || expiry ||
+         checksums;
 }
 
 }  // namespace varve::fuzz

@@ -8,7 +8,14 @@ class CheckpointBounds : public BooksReplicas {
  protected:
   void set_all(const std::function<void(Options&)>& change) {
     for (auto& one : all_) change(one->options);
-    start_all({});
+    for (BooksReplica* one : {&a(), &b(), &c()})
+      if (one == &a() || GetParam() != "file") restart(*one);
+    lead(a());
+  }
+  // All have one build. Beside another build a leader would frame a record for each transaction.
+  void restart(BooksReplica& one) {
+    ASSERT_EQ(text_of_error(one.start({}, builds_)), "");
+    rest();
   }
   // A term has five transactions, and lasts at most 20 s.
   int images_in_twelve_terms() {
@@ -19,7 +26,7 @@ class CheckpointBounds : public BooksReplicas {
       rest();
       made += leader->core().status().checkpoint.succeeded;
       if (GetParam() != "file") leader = leader == &a() ? &b() : &a();
-      if (GetParam() == "file" || term % 3 == 0) start(*leader, {});
+      if (GetParam() == "file" || term % 3 == 0) restart(*leader);
       lead(*leader);
     }
     return static_cast<int>(made);
@@ -28,12 +35,12 @@ class CheckpointBounds : public BooksReplicas {
 };
 
 TEST_P(CheckpointBounds, R121_transactions_count_across_terms) {
-  set_all([](Options& options) { options.checkpoint_transactions = 31; });
+  set_all([](Options& options) { options.checkpoint_transactions = 25; });
   EXPECT_THAT(images_in_twelve_terms(), a_few());
 }
 
 TEST_P(CheckpointBounds, R121_bytes_count_across_terms) {
-  set_all([](Options& options) { options.checkpoint_log_bytes = 40 * kSectorBytes; });
+  set_all([](Options& options) { options.checkpoint_log_bytes = 30 * kSectorBytes; });
   EXPECT_THAT(images_in_twelve_terms(), a_few());
 }
 

@@ -2,6 +2,8 @@
 // real journal nodes, and real stores.
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <filesystem>
 #include <fstream>
@@ -183,11 +185,14 @@ TEST_F(RealJournal, is_followed_by_the_command_which_tells_how_far_it_is) {
                                top.path("backup.prom"), journal, top.path("backup")},
                               output.descriptor());
   for (int round = 0; round < 2; ++round) {
-    const std::string wanted = "varve_backup_txid " + std::to_string(commit(*engine, 2).value);
+    const TxId wanted = commit(*engine, 2);
     ASSERT_TRUE(comes_true([&] {
       std::ostringstream text;
       text << std::ifstream(top.path("backup.prom")).rdbuf();
-      return text.str().find(wanted) != std::string::npos;
+      // The leader's record of checksums may follow the transactions into the same round.
+      return std::ranges::any_of(std::array{wanted, wanted.next()}, [&](TxId txid) {
+        return text.str().contains("varve_backup_txid " + std::to_string(txid.value) + "\n");
+      });
     })) << output.text();
   }
   follower.kill_and_wait();
