@@ -257,7 +257,7 @@ class Replica : public Engine {
   // called. Other writes show after about a millisecond while views are asked for, and within a
   // tenth of a second after a quiet time. It cannot fail, so it also shows a
   // state that Varve has found to be wrong. view(AtLeast{}) is as quick, and refuses such a state.
-  // While a standby loads another image it has no view: this call waits, and the others are kBusy.
+  // For a program that calls it, a standby keeps the old state while it loads another image.
   // See also ReplicaOptions::views_on_demand.
   virtual View view() const = 0;
   // Waits for a view with that transaction. kBusy: there is none within the time, or the state of

@@ -22,7 +22,7 @@ void PublishedView::publish(View view) {
 void PublishedView::withdraw() {
   View old;  // is dropped without the lock
   const std::lock_guard lock(mutex_);
-  if (view_.state() == nullptr) return;
+  if (view_.state() == nullptr || is_promised_) return;
   std::swap(view_, old);
   is_withdrawn_ = true;
 }
@@ -46,7 +46,7 @@ void PublishedView::wait_until_followed(std::chrono::milliseconds at_most,
 View PublishedView::newest_when_there() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return ended_ || !is_withdrawn_; });
-  was_read_ = true;
+  was_read_ = is_promised_ = true;
   return view_;
 }
 
@@ -65,7 +65,7 @@ View PublishedView::peek() const {
 
 View PublishedView::newest() {
   const std::lock_guard lock(mutex_);
-  was_read_ = true;
+  was_read_ = is_promised_ = true;
   return view_;
 }
 

@@ -23,7 +23,8 @@ class PublishedView {
   explicit PublishedView(bool is_followed = true) : is_followed_(is_followed) {}
 
   void publish(View view);
-  // Frees the view of a state that is being replaced.
+  // Frees the view of a state that is being replaced. It does nothing after a call of newest() or
+  // newest_when_there(), because their callers cannot be told that there is no view.
   void withdraw();
   // From now on the newest view is recent.
   void follow();
@@ -60,6 +61,7 @@ class PublishedView {
   std::optional<Error> refusal_;
   std::multiset<TxId> awaited_;
   bool is_withdrawn_ = false;
+  bool is_promised_ = false;
   bool was_read_ = false;
   bool ended_ = false;
 };

@@ -74,10 +74,20 @@ TEST_F(UnreadState, is_not_kept_beside_the_state_that_replaces_it) {
   EXPECT_EQ(published_.newest_if_right().value().txid(), TxId{9});
 }
 
+TEST_F(UnreadState, R171_a_program_that_cannot_be_refused_always_has_a_view) {
+  apply(5);
+  views_.follow();
+  ASSERT_NE(published_.newest().state(), nullptr);
+  state_.forget();
+  ASSERT_TRUE(state_.reset());
+  EXPECT_NE(published_.newest().state(), nullptr);
+  EXPECT_EQ(published_.newest().txid(), TxId{5});
+}
+
 TEST_F(UnreadState, R171_a_view_for_the_program_goes_when_the_next_state_is_loaded) {
   apply(5);
   views_.follow();
-  const std::weak_ptr<const StateView> old = published_.newest().state();
+  const std::weak_ptr<const StateView> old = published_.newest_if_right().value().state();
   state_.forget();
   EXPECT_FALSE(old.expired()) << "the load may have to wait for the journal";
   ASSERT_TRUE(state_.reset());
