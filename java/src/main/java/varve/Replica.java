@@ -163,7 +163,8 @@ public final class Replica implements Endpoint {
 
   /**
    * As {@link #await}, but it also throws when the replica fails, once for each failure. The
-   * replica is then still open. Keep it open if {@code varve ha skip} needs its journal node.
+   * replica is then still open. Keep it open if {@code varve ha skip} needs its journal node. A
+   * failure that heals at once may pass without an exception.
    */
   public void awaitCloseOrFailure() throws InterruptedException {
     session.await(true);

@@ -23,8 +23,14 @@ public class EndTest extends World {
 
   @Test
   public void awaitCloseOrFailureThrowsOnceWhenApplyHasFailed() throws Exception {
-    Replica replica = start(new Notes().throwing("apply poison", bug));
-    replica.submit(bytes("poison"));
+    // The failure must last, so another build has applied the transaction.
+    String node = "127.0.0.1:" + freePort();
+    Replica.Builder builder = member("a", node, "quorum://" + node + "/notes");
+    Replica applying = own(builder.option("build", "old").start(new Notes()));
+    write(applying, "poison");
+    applying.close();
+    builder.option("build", "new");
+    Replica replica = own(builder.start(new Notes().throwing("apply poison", bug)));
     Exception failure = assertThrows(UncheckedIOException.class, replica::awaitCloseOrFailure);
     assertSame(bug, failure.getCause().getCause());
     assertEquals(Status.Role.FAILED, replica.status().role());
