@@ -63,10 +63,10 @@ class LoopPages final : public ReplicaPages {
   }
 
   Result<void> open(const std::string& address, const PageHosts& hosts,
-                    const ReplicaMirror& replica, const std::function<std::string()>& why_restart) {
+                    const ReplicaMirror& replica, std::function<std::string()> why_restart) {
     return loop_->ask<void>([&] {
       const Seams seams = loop_->seams();
-      page_ = kj::heap<MetricsPage>(seams.clock, hosts, replica, why_restart);
+      page_ = kj::heap<MetricsPage>(seams.clock, hosts, replica, std::move(why_restart));
       return kj::evalNow([&] {
                return HttpServer::open(seams.network, seams.clock, address, *page_, seams.log);
              })
@@ -259,7 +259,7 @@ Result<std::unique_ptr<ReplicaPages>> ReplicaPages::start(const std::string& add
   ASSIGN_OR_RETURN(auto loop, LoopThread::start(std::move(options)));
   auto pages = std::make_unique<LoopPages>(std::move(loop));
   hosts.push_back(host_name());
-  TRY(pages->open(address, PageHosts(std::move(hosts)), replica, why_restart));
+  TRY(pages->open(address, PageHosts(std::move(hosts)), replica, std::move(why_restart)));
   return pages;
 }
 

@@ -39,7 +39,7 @@ struct Query {
   bool is_of_client = false;  // a call that a standby passes on once; the client repeats it
   // Runs in place of StateMachine::query().
   std::function<Reply(const StateView&)> own_function{};
-  bool is_of_peer = false;  // `done` decides what the peer may see of an error (Q13)
+  bool is_of_peer = false;      // `done` decides what the peer may see of an error (Q13)
   std::stop_token abandoned{};  // nobody waits for the answer any more, so the query does not run
 };
 

@@ -137,7 +137,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   bool has_ended_checksums_ = false;
   bool confirms_at_once_ = false;
   bool has_named_build_ = false;  // by such a record, in this term and after the last image
-  unsigned marks_waiting_ = 0;  // for idle()
+  unsigned marks_waiting_ = 0;    // for idle()
   Signal became_idle_;
   std::uint64_t in_flight_bytes_ = 0;
   std::uint64_t unapplied_ = 0;            // transactions in those frames, and in the ApplyQueue

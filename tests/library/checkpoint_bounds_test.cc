@@ -8,9 +8,11 @@ class CheckpointBounds : public BooksReplicas {
  protected:
   void set_all(const std::function<void(Options&)>& change) {
     for (auto& one : all_) change(one->options);
-    for (BooksReplica* one : {&a(), &b(), &c()})
-      if (one == &a() || GetParam() != "file") restart(*one);
+    restart(a());
     lead(a());
+    if (GetParam() == "file") return;
+    restart(b());
+    restart(c());
   }
   // All have one build. Beside another build a leader would frame a record for each transaction.
   void restart(BooksReplica& one) {

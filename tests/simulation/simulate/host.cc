@@ -286,7 +286,7 @@ Tally& Host::state() const {
 }
 
 std::optional<View> Host::new_view() {
-  const View view = life_->published.peek();
+  View view = life_->published.peek();
   if (view.state() == nullptr || view.state() == life_->seen.lock()) return std::nullopt;
   life_->seen = view.state();
   return view;
