@@ -155,11 +155,11 @@ Task<Result<void>> Standby::prepare() {
   if (begun) state_.end_start();
   // A replica whose process died of a transaction stays up. So the operator's tools hear of that
   // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
-  // which the skip needs, and one that can ask a leader for an image (R171).
+  // which the skip needs, and one that can get a newer image from its leader (R171).
   const std::optional<ApplyFailure>& failure = state_.failure();
   const bool stays_up = failure && failure->is_in_apply() &&
                         (failure->cause == ApplyFailure::Cause::kDied || config_.has_node_beside ||
-                         (failure->was_applied && opened_.meet));
+                         (failure->was_applied && opened_.images->has_holders()));
   if (!begun && !stays_up) co_return begun;
   if (!begun)
     seams_.log(LogLevel::kError, begun.error().within("this replica is ineligible").text());

@@ -69,6 +69,13 @@ Task<void> ApplyQueue::run() {
     const std::size_t all = to_apply(*frame.frame.header);
     std::size_t index = 0;
     const FrameKind kind = frame.frame.header->frame_kind();
+    // A leader does not get its writer's own records (R76). The state passes them now, because a
+    // standby reads on from the position if this frame stays half applied.
+    const FrameHeader& header = *frame.frame.header;
+    if (!broken_ && state_.position().txid.next() < header.first()) {
+      state_.end_frame({header.first().previous(), Epoch{header.epoch}, header.previous});
+      if (state_.failure()) note_failure();
+    }
     // The state may have stopped within this frame before.
     for (; !broken_ && index < all &&
            frame.frame.header->first_txid + index <= state_.applied().value;
