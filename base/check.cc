@@ -6,8 +6,6 @@
 #include <array>
 #include <cstdlib>
 
-#include "base/out_of_memory.h"
-
 namespace varve {
 
 namespace {
@@ -24,11 +22,6 @@ void write_to_stderr(std::string_view text) {
 }  // namespace
 
 void check_failed(const char* file, int line, const char* condition, const std::string& values) {
-  // Tasks end here with their exceptions. This one is no bug.
-  if (reports_lack_of_memory(values)) {
-    say_out_of_memory();
-    std::abort();
-  }
   write_to_stderr(fmt::format("{}:{}: CHECK({}) failed;{}\n", file, line, condition,
                               values.empty() ? " no values" : " values:" + values));
   std::array<void*, 64> frames;

@@ -3,14 +3,10 @@
 #include <kj/exception.h>
 #include <unistd.h>
 
+#include <string_view>
 #include <tuple>
 
 namespace varve {
-
-bool reports_lack_of_memory(std::string_view text_of_exception) {
-  return text_of_exception.find("std::bad_alloc") != std::string_view::npos ||
-         text_of_exception.find("Cannot allocate memory") != std::string_view::npos;
-}
 
 // A program can throw the type OVERLOADED too, so the place counts. KJ gives no line to the
 // exception that it makes of a std::bad_alloc. MallocMessageBuilder reports a failed calloc().

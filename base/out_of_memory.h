@@ -5,7 +5,6 @@
 #include <functional>
 #include <new>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "varve/error.h"
@@ -27,9 +26,6 @@ class OutOfMemory final : public std::bad_alloc {
  private:
   std::string text_;
 };
-
-// KJ turns each exception into a text, and Cap'n Proto reports a failed calloc() as one.
-bool reports_lack_of_memory(std::string_view text_of_exception);
 
 // These judge by the type, because the text of an exception can quote a client.
 bool is_lack_of_memory(const std::exception& thrown);

@@ -10,6 +10,9 @@
 
 namespace varve {
 
+// Ends the process for an exception out of a task. A lack of memory is no bug, and gets no stack.
+[[noreturn]] void task_failed(kj::Exception&& exception);
+
 class Tasks final : private kj::TaskSet::ErrorHandler {
  public:
   Tasks() : set_(kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this))) {}
@@ -29,9 +32,7 @@ class Tasks final : private kj::TaskSet::ErrorHandler {
   void clear() { set_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this)); }
 
  private:
-  void taskFailed(kj::Exception&& exception) override {
-    CHECK(false, exception.getDescription().cStr());
-  }
+  void taskFailed(kj::Exception&& exception) override { task_failed(kj::mv(exception)); }
 
   kj::Own<kj::TaskSet> set_;
 };

@@ -9,6 +9,7 @@
 #include "base/confidential.h"
 #include "base/counted.h"
 #include "base/result.h"
+#include "base/tasks.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "journal/background_work.h"
 
@@ -65,9 +66,7 @@ Checkpointer::Checkpointer(Seams seams, HostImages& images, Journal& journal,
       changed_at_(std::move(changed_at)),
       elsewhere_(std::move(elsewhere)),
       last_success_(seams.clock.now()) {
-  watch_ = kj::Promise<void>(watch_time()).eagerlyEvaluate([](kj::Exception&& e) {
-    CHECK(false, e.getDescription().cStr());
-  });
+  watch_ = kj::Promise<void>(watch_time()).eagerlyEvaluate(&task_failed);
 }
 
 void Checkpointer::wait_for_backups(kj::Own<PurgeGate> gate) {

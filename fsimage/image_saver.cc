@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/out_of_memory.h"
 #include "base/result.h"
+#include "base/tasks.h"
 
 namespace varve {
 
@@ -195,7 +196,7 @@ AlignedBuffer ImageSaver::take_buffer() {
 }
 
 void ImageSaver::taskFailed(kj::Exception&& exception) {
-  CHECK(false, exception.getDescription().cStr());
+  task_failed(kj::mv(exception));
 }
 
 }  // namespace varve

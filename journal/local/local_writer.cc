@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/open_names.h"
 #include "base/result.h"
+#include "base/tasks.h"
 #include "journal/outcome.h"
 
 namespace varve {
@@ -55,9 +56,7 @@ kj::Promise<Result<FramePtr>> LocalWriter::enqueue(FrameBuilder&& transactions, 
   pending_.push_back(kj::mv(pending));
   if (!writing_) {
     writing_ = true;
-    write_task_ = kj::Promise<void>(write_pending(where)).eagerlyEvaluate([](kj::Exception&& e) {
-      CHECK(false, e.getDescription().cStr());
-    });
+    write_task_ = kj::Promise<void>(write_pending(where)).eagerlyEvaluate(&task_failed);
   }
   return kj::mv(paf.promise);
 }

@@ -6,6 +6,7 @@
 #include "base/open_names.h"
 #include "base/os_error.h"
 #include "base/result.h"
+#include "base/tasks.h"
 
 namespace varve {
 namespace {
@@ -91,7 +92,7 @@ void SharedReign::watch(std::chrono::nanoseconds period, bool released) {
   kj::Promise<Error> looking = hold_->keep_looking();
   // An announcement that is under way goes on to its end.
   watch_ = announcing.attach(looking.exclusiveJoin(when_over()).eagerlyEvaluate(nullptr))
-               .eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+               .eagerlyEvaluate(&task_failed);
 }
 
 Task<void> SharedReign::keep_announcing(std::chrono::nanoseconds period) {

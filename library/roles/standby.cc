@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/tasks.h"
 #include "library/state/state_recovery.h"
 #include "library/state/unlogged_state.h"
 
@@ -30,7 +31,7 @@ std::chrono::nanoseconds next_attempt_after(const ApplyFailure& failure) {
 }  // namespace
 
 kj::Promise<void> run_eagerly(kj::Promise<void> task) {
-  return task.eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+  return task.eagerlyEvaluate(&task_failed);
 }
 
 Standby::Standby(Seams seams, JournalOpener opener, const Shared& shared)

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/confidential.h"
 #include "base/result.h"
+#include "base/tasks.h"
 #include "checkpointer/checkpoint_pace.h"
 #include "fsimage/state_digest.h"
 #include "journal/wire/state_votes.h"
@@ -29,7 +30,7 @@ void StateChecks::begin(const CheckpointMark& mark, FrozenState frozen, HostImag
   own_.pending = frozen.point.position.txid;
   votes_are_missing_ = votes;
   work_ = kj::Promise<void>(check(mark.maker == options_.name, votes, std::move(frozen), images))
-              .eagerlyEvaluate([](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+              .eagerlyEvaluate(&task_failed);
 }
 
 Task<void> StateChecks::check(bool makes_image, bool votes, FrozenState frozen,

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/result.h"
+#include "base/tasks.h"
 
 namespace varve {
 namespace {
@@ -57,8 +58,7 @@ bool ApplyQueue::soon_applied() const {
 void ApplyQueue::start() {
   if (running_ || waiting_.empty()) return;
   running_ = true;
-  task_ = kj::Promise<void>(run()).eagerlyEvaluate(
-      [](kj::Exception&& e) { CHECK(false, e.getDescription().cStr()); });
+  task_ = kj::Promise<void>(run()).eagerlyEvaluate(&task_failed);
 }
 
 Task<void> ApplyQueue::run() {

@@ -95,6 +95,16 @@ TEST(LackOfMemory, is_said_by_a_task_and_by_any_thread) {
                "varve: out of memory");
 }
 
+TEST(LackOfMemory, is_not_said_for_a_bug_that_quotes_the_words) {
+  const auto in_task = [] {
+    SimWorld world(1);
+    Tasks tasks;
+    tasks.add(kj::evalLater([] { throw std::logic_error("a client said: std::bad_alloc"); }));
+    world.run_for(std::chrono::seconds(1));
+  };
+  EXPECT_DEATH(in_task(), "CHECK.*failed.*a client said");
+}
+
 TEST(LackOfMemory, R87_marks_no_transaction) {
   SimWorld world(1);
   DiskWithPages disk(world.disk());
