@@ -56,9 +56,10 @@ void CommitPipeline::log_checksums_if_due() {
 
 void CommitPipeline::log_checksums() {
   if (stopped_ || logs_checksums_ || !state_.is_good()) return;
+  was_framed_idle_ = idle();
   // A full journal refuses the record, and the next interval brings another attempt.
   auto dropped =
-      frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(idle())));
+      frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(was_framed_idle_)));
 }
 
 // Each replica must know the leader's build when it meets a transaction, wherever it has begun to
@@ -68,12 +69,20 @@ void CommitPipeline::name_build() {
 }
 
 void CommitPipeline::confirm_at_once(bool is_wanted) {
-  if (!std::exchange(confirms_at_once_, is_wanted) && is_wanted && !has_ended_checksums_)
-    log_checksums_if_due();
+  if (has_ended_checksums_) return;
+  if (!std::exchange(confirms_at_once_, is_wanted) && is_wanted) log_checksums_if_due();
 }
 
 void CommitPipeline::end_checksums() {
   has_ended_checksums_ = true;
+  confirms_at_once_ = false;
+}
+
+void CommitPipeline::log_last_checksums() {
+  CHECK(has_ended_checksums_);
+  // A record in flight that was framed before the last apply() does not confirm that transaction.
+  if (!was_framed_idle_) logs_checksums_ = false;
+  log_checksums_if_due();
 }
 
 void CommitPipeline::stop(const Error& why) {
@@ -313,7 +322,7 @@ void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
   queue_.release(bytes);
   listener_.on_applied(frame);
   // Without a waiting frame on_idle() follows, and its record covers more.
-  if (confirms_at_once_ && apply_.has_waiting() && !has_ended_checksums_) log_checksums_if_due();
+  if (confirms_at_once_ && apply_.has_waiting()) log_checksums_if_due();
   pump();
 }
 
@@ -325,7 +334,7 @@ void CommitPipeline::on_idle() {
   }
   pass_own_records();
   tell_refused();
-  if (confirms_at_once_ && !has_ended_checksums_) log_checksums_if_due();
+  if (confirms_at_once_) log_checksums_if_due();
 }
 
 }  // namespace varve

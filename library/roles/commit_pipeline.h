@@ -67,13 +67,14 @@ class CommitPipeline final : private ApplyQueue::Listener {
   void pump() { take_frames(true); }
   // Appends a control record, in order with the transactions. Resolves when it is committed.
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
-  // Appends the state's checksums, unless the log has them or a record is under way (R156).
-  void log_checksums_if_due();
-  // While this is set, each transaction is followed by such a record at once. A standby of another
-  // build waits for that record (R170).
+  // While this is set, each transaction is followed at once by a record of the state's checksums
+  // (R156). A standby of another build waits for that record (R170).
   void confirm_at_once(bool is_wanted);
   // The term ends. No answer waits for such a record from now on, because the nodes may be gone.
   void end_checksums();
+  // Appends the record that confirms the last transactions of the term.
+  // Precondition: end_checksums() was called, and each transaction has its answer.
+  void log_last_checksums();
   // Refuses each transaction that is not framed yet, and each later one.
   void stop(const Error& why);
 
@@ -99,6 +100,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   Task<Result<TxId>> append_mark(std::string body);
   Task<Result<TxId>> insist_on_skip(std::string body);
   Task<void> keep_logging_checksums();
+  void log_checksums_if_due();
   void log_checksums();
   void name_build();
   Task<void> follow_own_records();
@@ -134,6 +136,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   std::uint64_t in_flight_ = 0;     // frames that the writer has
   std::uint64_t side_records_ = 0;  // those of them that hold no transaction back: skips, checksums
   bool logs_checksums_ = false;     // such a record is framed, and not yet applied
+  bool was_framed_idle_ = false;    // so that record covers each earlier transaction
   bool has_ended_checksums_ = false;
   bool confirms_at_once_ = false;
   bool has_named_build_ = false;  // by such a record, in this term and after the last image

@@ -335,7 +335,7 @@ Task<void> Leader::tell_all() {
   queue_.submit(Bytes(), last, SubmitQueue::Full::kPass);
   pump();
   co_await kj::mv(told.promise);
-  commits_.log_checksums_if_due();  // the writer's close waits for the record
+  commits_.log_last_checksums();  // the writer's close waits for the record
 }
 
 Task<Result<void>> Leader::seal() {

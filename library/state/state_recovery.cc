@@ -431,7 +431,8 @@ Task<Result<void>> StateRecovery::record_owed_skips(JournalWriter& writer) {
 Task<Result<void>> StateRecovery::confirm(JournalWriter& writer) {
   const Result<FramePtr> record = co_await writer.append_control(
       FrameKind::kChecksums, encode(live_.checksums().next_record(true)));
-  // Only a leader frees a full journal. The report and the page of this replica protect them then.
+  // Only a leader can free a full journal, so the replica leads without the record. Its report and
+  // its page still tell a successor that the transactions were applied (R154).
   if (!record && record.error().code() == ErrorCode::kNoSpace) {
     live_.confirm_applied();
     co_return ok();

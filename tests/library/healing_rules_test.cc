@@ -61,6 +61,25 @@ class HealingRules : public ::testing::Test, public CrewHosts {
     for (const char* node : {"n1", "n2", "n3"})
       world().network().heal(name_of(host), node, SimHeal::kBreak);
   }
+  // What another build may apply after the leader's close. The times are those of the nodes' syncs.
+  std::string items_confirmed_by_close(Time during_write, Time during_close) {
+    const auto set_sync = [this](Time sync) {
+      for (const char* node : {"n1", "n2", "n3"})
+        world().machine(node).disk().set_latency({.sync = sync});
+    };
+    const std::size_t first = leader();
+    for (const std::size_t steps : {1U, 2U}) kill(after(first, steps));
+    EXPECT_TRUE(commit("put", "a", 1));
+    set_sync(during_write);
+    servers.at(first)->submit(crew::request("put", "b", 2));
+    pass(1ms);
+    set_sync(during_close);
+    until([&] { return !servers.at(first)->results.empty(); });
+    EXPECT_TRUE(world().wait(servers.at(first)->replica().close()));
+    is_mended.at(after(first)) = true;
+    start(after(first));
+    return items_of(after(first));
+  }
   void throw_at(std::size_t host) {
     on_apply(host) = [] { throw std::domain_error("only here"); };
   }
@@ -211,6 +230,15 @@ TEST_F(HealingRules, R170_a_successor_of_another_build_logs_its_word_before_any_
   relieve(mended);
   reconnect(mended);
   expect_healthy_with("");
+}
+
+TEST_F(HealingRules, R170_a_close_confirms_the_last_transaction_beside_an_older_record) {
+  // The record of each second is framed behind the transaction, and is in flight at the close.
+  EXPECT_EQ(items_confirmed_by_close(1100ms, 1ms), "a=1 b=2 ");
+}
+
+TEST_F(HealingRules, R170_a_close_waits_for_slow_disks_to_confirm_the_last_transaction) {
+  EXPECT_EQ(items_confirmed_by_close(1ms, 700ms), "a=1 b=2 ");
 }
 
 TEST_F(HealingRules, R171_a_standby_that_throws_where_its_leader_has_applied_loads_an_image) {
