@@ -291,7 +291,9 @@ class HeartbeatLinks final : public ReplicaLinks {
   // Three things count as a heartbeat: a new note of the writer, a new note of a candidate that has
   // claimed its epoch, and progress of the log.
   void look_for_signs() {
-    if (std::exchange(applied_, own_.replica.applied) != own_.replica.applied) sign_at_ = now();
+    // A replay after a load passes old txids again, and those say nothing about the writer.
+    if (own_.replica.applied > most_applied_) sign_at_ = now();
+    most_applied_ = std::max(most_applied_, own_.replica.applied);
     const Epoch claimed = board_.claimed();
     for (const auto& [process, heard] : board_.notes()) {
       const HeartbeatObject& note = heard.note;
@@ -384,7 +386,7 @@ class HeartbeatLinks final : public ReplicaLinks {
   std::optional<Error> removal_fails_;
 
   nanoseconds sign_at_;  // the silence of the writer is counted from here
-  TxId applied_;
+  TxId most_applied_;
   nanoseconds lively_until_{0};
   std::uint64_t pause_id_ = 0;
   nanoseconds pause_heard_at_{0};

@@ -98,7 +98,17 @@ void Election::begin(const OpenedJournal& journal) {
 
 void Election::begin_reports(const OpenedJournal& journal) {
   CHECK(links_.get() == nullptr, options_.name);
-  if (options_.report) reports_ = options_.report(*journal.journal, *this);
+  if (!options_.report) return;
+  reports_ = options_.report(*journal.journal, *this);
+  if (!core_.is_engine()) tasks_.add(pass_reports_on());
+}
+
+// A standby may need an image, also where the program elects (R171).
+Task<void> Election::pass_reports_on() {
+  while (true) {
+    co_await reports_->when_news();
+    if (core_.reign()) core_.hear_as_leader(reports_->replicas());
+  }
 }
 
 kj::Promise<void> Election::leave() {
@@ -306,6 +316,7 @@ void Election::look() {
   }
   const std::vector<wire::ReplicaInfo> all_others = others();
   core_.compare_with(all_others);
+  if (core_.reign()) core_.hear_as_leader(all_others);
   core_.watch_following(all_others, std::max(links_->lease() / 2, kStallMin));
   const auto leads = active();
   if (options_.logs_failovers) failovers_.look(seams_, leads, links_->nobody_writes());

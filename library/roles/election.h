@@ -104,6 +104,7 @@ class Election final : private ElectionVoice {
 
   Task<void> transfer_and_tell(std::string to, kj::Own<kj::PromiseFulfiller<wire::Answer>> done);
   Task<wire::Answer> carry_out(wire::ReplicaOrder order);
+  Task<void> pass_reports_on();
   Task<void> run();
   Task<void> stand();
   Task<void> lead_again(std::chrono::nanoseconds pause);

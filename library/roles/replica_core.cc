@@ -127,7 +127,6 @@ Task<void> ReplicaCore::follow_anew() {
 void ReplicaCore::watch_following(const std::vector<wire::ReplicaInfo>& others,
                                   std::chrono::nanoseconds stall_time) {
   stall_time_ = stall_time;
-  if (reign()) leader_->hear(others);
   const bool was_stalled = is_stalled();
   standby_.watch(others, stall_time);
   if (!was_stalled && is_stalled() && !standby_.problem() && !unfit())

@@ -108,7 +108,9 @@ class ReplicaCore final : public LeaderOwner {
   }
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
-  // See Standby::watch() and Leader::hear(). Logs a warning when the standby stalls.
+  // See Leader::hear(). Precondition: this replica leads.
+  void hear_as_leader(const std::vector<wire::ReplicaInfo>& others) { leader_->hear(others); }
+  // See Standby::watch(). Logs a warning when the standby stalls.
   void watch_following(const std::vector<wire::ReplicaInfo>& others,
                        std::chrono::nanoseconds stall_time);
   TxId applied() const { return state_.applied(); }

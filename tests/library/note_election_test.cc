@@ -102,6 +102,42 @@ TEST_P(ByNotes, S17_an_idle_writer_keeps_its_reign) {
   EXPECT_EQ(all_[1].elections().active().value_or(wire::ReplicaInfo()).name, "rm0");
 }
 
+class InSharedDirectory : public TwoByNotes {
+ protected:
+  InSharedDirectory() : TwoByNotes(NoteReplicas::kShared) {}
+  ~InSharedDirectory() noexcept override {}
+};
+
+TEST_F(InSharedDirectory, S17_the_replay_of_a_candidate_is_no_heartbeat_of_the_writer) {
+  for (int frames = 0; frames < 10; ++frames) write(0);
+  for (const std::size_t i : {0, 1}) all_[i].ledger().poison = "poison";
+  // The last heartbeat object of rm0 still says that rm0 leads.
+  world_.disk().inject(
+      {.op = SimOp::kRename, .path_part = "/replicas/", .times = SimFault::kForever});
+  all_[0].submit("poison");
+  all_.rest(kNoteLease / 4);
+  all_.kill(0);
+  world_.disk().clear_faults();
+  world_.disk().set_latency({.read = milliseconds(10)});
+  EXPECT_LT(until_it_leads(1), 5 * kNoteLease);
+  EXPECT_THAT(all_[1].state(), SizeIs(600));
+}
+
+TEST(WithoutElections, R171_a_standby_that_throws_gets_an_image_from_the_leader) {
+  SimWorld world(1);
+  NoteReplicas all(world, "shared:///rm/journal");
+  for (const std::size_t i : {0, 1}) {
+    all[i].election.stands = false;
+    ASSERT_TRUE(all.start(i));
+  }
+  ASSERT_TRUE(all[0].lead());
+  all[1].ledger().poison = "only there";
+  for (const char* transaction : {"only there", "next"}) all[0].submit(transaction);
+  all.rest(5 * kNoteLease);
+  EXPECT_THAT(all[1].state(), ::testing::ElementsAre("only there", "next"));
+  EXPECT_EQ(all[1].status().failure, "");
+}
+
 TEST_P(ByNotes, S17_either_may_die_and_the_other_leads_a_lease_later) {
   for (const std::size_t dead : {0, 1}) {
     write(dead);
