@@ -31,11 +31,15 @@ Task<Result<void>> ConfirmedFrames::begin() {
 }
 
 Task<void> ConfirmedFrames::read_first() {
+  // Frames that continue the token prove that the scout can read up to the token without a wait.
+  Result<std::vector<FrameView>> first = co_await follower_.frames->next();
   // When the search fails, the user is told of an operator's skip as of one that came later. The
   // feature version is unknown then, and waiting is the safe choice.
-  const Result<void> searched = co_await scout();
-  has_checksums_ = has_checksums_ || !searched;
-  co_await read();
+  bool has_searched = false;
+  if (first) has_searched = (co_await scout()).has_value();
+  has_checksums_ = has_checksums_ || !has_searched;
+  got_ = std::move(first);
+  arrived_.raise();
 }
 
 // An operator's skip may stand far behind its transaction, so a second follower reads to the end.
@@ -45,7 +49,7 @@ Task<Result<void>> ConfirmedFrames::scout() {
     // The start of the segment tells the feature version. Only an old log is read beyond it.
     const FollowFrom segment{.namespace_id = from_.namespace_id, .txid = reached.next()};
     CO_ASSIGN_OR_RETURN(JournalFollower before, co_await follow(segment));
-    for (TxId read; !has_checksums_ && read < std::min(reached, before.status.last);) {
+    for (TxId read; !has_checksums_ && read < reached;) {
       CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await before.frames->next());
       if (frames.empty()) break;
       has_checksums_ = std::ranges::any_of(frames, proves_checksums);

@@ -191,6 +191,25 @@ TEST_P(LogReaderTest, R170_gives_a_repeat_once_and_no_transaction_that_is_skippe
   EXPECT_THAT(early->skipped(), ::testing::IsEmpty());
 }
 
+TEST_P(LogReaderTest, R170_a_reader_that_resumes_within_a_term_waits_for_the_leader_too) {
+  LedgerMachine state;
+  state.poison = "poison";
+  Options options;
+  options.journal = journal_;
+  options.create_if_missing = true;
+  options.image_directory = directory_.path("images");
+  auto engine = Engine::open(options, state).value();
+  ASSERT_TRUE(engine->submit(as_bytes("first")).get());
+  const auto early = open();
+  ASSERT_NE(early, nullptr);
+  read(*early, 1);
+  const auto resumed = open(early->token());
+  ASSERT_NE(resumed, nullptr);
+  ASSERT_FALSE(engine->submit(as_bytes("poison")).get());
+  engine.reset();
+  EXPECT_TRUE(resumed->next(milliseconds(500)).value().empty());
+}
+
 TEST_P(LogReaderTest, R89_tells_of_the_skip_of_an_operator) {
   write(2);
   const auto early = open();
