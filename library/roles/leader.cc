@@ -133,6 +133,7 @@ Task<Result<void>> Leader::recover() {
                state.images_passed_over,
                std::chrono::duration_cast<std::chrono::microseconds>(seams_.clock.now() - began)};
   recovery_.skipped = state.skipped;
+  state_.begin_term(writer_->epoch());
   commits_.begin(*writer_);  // first, because a checkpoint that is due appends its mark at once
   checkpoints_.begin(commits_.applier(), state, hot, start_.last_mark);
   if (start_.rescue) start_.rescue->note(*journal_);

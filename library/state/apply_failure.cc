@@ -69,10 +69,12 @@ Error error_of(const ApplyFailure& failure, const StateMachine& machine) {
                 "Options::skip_transaction = {0}, loses its effect",
                 txid)
           : fmt::format(
-                "a replica of its leader's build skips it; if none does, start that build, "
-                "or repair apply(), or run `varve ha skip {0}`, or start once with "
+                "{1}, or repair apply(), or run `varve ha skip {0}`, or start once with "
                 "Options::skip_transaction = {0}",
-                txid);
+                txid,
+                has_died ? "the host that has led skips it; if none does, start that host"
+                         : "a replica of its leader's build skips it; if none does, start that "
+                           "build");
   return Error(ErrorCode::kRefused,
                fmt::format("the state machine \"{0}\" {1} while it applied transaction {2}: {3}; "
                            "{4}; print it with `varve log cat --from {2} --to {2} JOURNAL` "

@@ -3,8 +3,8 @@
 // at one transaction does not apply it again (protocol R87). Second, the position and the checksums
 // of the state are noted after each frame. A new build stops if its replay reaches that position
 // with other checksums (R86). For a state without checksums the page has digests of the replies
-// instead. The page also says how far this host has applied the log, so that no later process skips
-// a transaction below that (R154).
+// instead. The page also says how far this host has applied the log, and in which epoch it has led
+// last. A later process skips no transaction that these two leave in doubt (R154).
 //
 // Owns:    one mapped page beside the images. Its layout is in docs/internals/formats.md.
 // Threads: the event loop's.
@@ -64,7 +64,8 @@ struct ApplyNotesPage {
   std::uint32_t memory_limit_mib = 0;  // at the start of that process; 0: both are unknown
   std::uint32_t memory_kills = 0;
   State state;
-  std::array<std::uint64_t, 3> unused{};
+  std::array<std::uint64_t, 2> unused{};
+  Epoch led_in;  // the last term of this host
   TxId applied;  // the highest transaction that a process of this host could have answered
 };
 static_assert(sizeof(ApplyNotesPage) == 4096);
@@ -93,6 +94,9 @@ class ApplyNotes {
   // Call it before anybody hears of the transaction's result.
   void note_applied(TxId txid) { page_->applied = std::max(page_->applied, txid); }
   bool has_applied(TxId txid) const { return txid <= page_->applied; }
+  // Call it before the term takes a transaction.
+  void note_term(Epoch epoch) { page_->led_in = epoch; }
+  bool has_led_last_in(Epoch epoch) const { return epoch == page_->led_in; }
 
   // The log has shown that this process's state is wrong, so no later start must compare with it.
   void forget_own_state() {

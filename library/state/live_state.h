@@ -56,6 +56,8 @@ class LiveState {
   void open(Seams seams, const ApplyNotesOptions& options, const Journal& journal, TxId skip);
   // The start has read the log. From now on this build's own checksums do not stop the state.
   void end_start() { is_starting_ = false; }
+  // This replica takes transactions from now on, as the leader of that epoch.
+  void begin_term(Epoch epoch) { notes_.note_term(epoch); }
   // The process stops: nothing is applied any more.
   // If has_running_checks(), wait for end_checks() first.
   void close();

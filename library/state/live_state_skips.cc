@@ -107,6 +107,10 @@ bool LiveState::may_get_past_failure() const {
 // A leader of this build has failed there too. A lack of memory proves nothing of that leader.
 bool LiveState::may_skip_failure() const {
   if (!failure_ || !failure_->is_in_apply() || failure_->lacks_memory()) return false;
+  // A kill from outside looks like a crash, so a death proves nothing of that leader either. Only
+  // the leader's own host knows that the leader has never applied the transaction.
+  if (failure_->cause == ApplyFailure::Cause::kDied && !notes_.has_led_last_in(failure_->epoch))
+    return false;
   // The timer would stay, and each further expiry would end a term again (R157).
   if (failure_->is_expiry && !failure_->is_undone) return false;
   return !failure_->was_applied && later_.was_led_by(failure_->epoch, program_.build());

@@ -208,7 +208,10 @@ Task<Result<bool>> bring_image(Seams seams, HostImages& images, Journal& journal
 Task<Result<void>> StateRecovery::begin() {
   // Protocol R46. The record that raised the level may lie below the image.
   CO_TRY(check_level(journal_.configuration()));
-  if (!live_.is_whole()) CO_TRY(co_await load());
+  // After a repeated failure a load shows nothing new. And a candidate that loads for long before
+  // each claim would never have fresh knowledge that the writer is silent (S17).
+  const bool has_failed_again = live_.failure() && live_.failure()->is_repeated;
+  if (!live_.is_whole() && !has_failed_again) CO_TRY(co_await load());
   Result<void> advanced = co_await advance();
   // The writer may purge the log during the replay. It has a newer image then.
   while (!advanced) {

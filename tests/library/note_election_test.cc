@@ -105,28 +105,47 @@ TEST_P(ByNotes, S17_an_idle_writer_keeps_its_reign) {
 class InSharedDirectory : public TwoByNotes {
  protected:
   InSharedDirectory() : TwoByNotes(NoteReplicas::kShared) {}
-  ~InSharedDirectory() noexcept override {}
+  ~InSharedDirectory() noexcept override {}  // NOLINT(modernize-use-equals-default): as its base
+
+  // Both replicas throw after 600 transactions, and cannot undo that. Then rm0 dies.
+  void lose_the_leader_at_an_exception() {
+    for (int frames = 0; frames < 10; ++frames) write(0);
+    for (const std::size_t i : {0U, 1U}) all_[i].ledger().poison = "poison";
+    // The last heartbeat object of rm0 still says that rm0 leads.
+    world_.disk().inject(
+        {.op = SimOp::kRename, .path_part = "/replicas/", .times = SimFault::kForever});
+    all_[0].submit("poison");
+    all_.rest(kNoteLease / 4);
+    all_.kill(0);
+    world_.disk().clear_faults();
+    world_.disk().set_latency({.read = milliseconds(10)});
+  }
 };
 
 TEST_F(InSharedDirectory, S17_the_replay_of_a_candidate_is_no_heartbeat_of_the_writer) {
-  for (int frames = 0; frames < 10; ++frames) write(0);
-  for (const std::size_t i : {0, 1}) all_[i].ledger().poison = "poison";
-  // The last heartbeat object of rm0 still says that rm0 leads.
-  world_.disk().inject(
-      {.op = SimOp::kRename, .path_part = "/replicas/", .times = SimFault::kForever});
-  all_[0].submit("poison");
-  all_.rest(kNoteLease / 4);
-  all_.kill(0);
-  world_.disk().clear_faults();
-  world_.disk().set_latency({.read = milliseconds(10)});
-  EXPECT_LT(until_it_leads(1), 5 * kNoteLease);
+  lose_the_leader_at_an_exception();
+  EXPECT_LT(until_it_leads(1), 3 * kNoteLease);
   EXPECT_THAT(all_[1].state(), SizeIs(600));
+}
+
+TEST_F(InSharedDirectory, R154_a_successor_skips_although_each_load_blocks_its_loop) {
+  lose_the_leader_at_an_exception();
+  const auto loads = [this] { return all_[1].state().size() < 600; };
+  for (int load = 0; load < 4 && !all_[1].leads(); ++load) {
+    all_.until([&] { return loads() || all_[1].leads(); });
+    if (!loads()) break;
+    all_.machine(1).suspend();
+    all_.rest(2 * kNoteLease);
+    all_.machine(1).resume();
+    all_.until([&] { return !loads(); });
+  }
+  EXPECT_TRUE(all_[1].leads());
 }
 
 TEST(WithoutElections, R171_a_standby_that_throws_gets_an_image_from_the_leader) {
   SimWorld world(1);
   NoteReplicas all(world, "shared:///rm/journal");
-  for (const std::size_t i : {0, 1}) {
+  for (const std::size_t i : {0U, 1U}) {
     all[i].election.stands = false;
     ASSERT_TRUE(all.start(i));
   }

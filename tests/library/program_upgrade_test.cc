@@ -333,6 +333,23 @@ TEST_P(NextBuild, R154_a_start_skips_nothing_that_its_host_has_acknowledged) {
   expect_balances(1000);
 }
 
+// The deaths stand for kills from outside, which hit a sound transaction.
+TEST_P(OnAQuorum, R154_the_deaths_of_another_host_skip_nothing_that_a_leader_has_acknowledged) {
+  start(a(), {.is_mended = true});
+  lead(a());
+  ASSERT_TRUE(a().submit(books::poison()));
+  a().kill();
+  b().dies_of_poison = true;
+  for (int process = 0; process < 3; ++process)
+    EXPECT_FALSE(b().start(kFirstBuild, builds_) && b().lead());
+  ASSERT_TRUE(b().is_running());
+  EXPECT_THAT(b().core().status().failure, HasSubstr("start that host"));
+  b().kill();
+  start(a(), {.is_mended = true});
+  lead(a());
+  expect_balances(1000);
+}
+
 TEST_P(NextBuild, R87_a_mended_build_tries_again) {
   a().dies_of_poison = true;
   restart(kFirstBuild);

@@ -52,6 +52,7 @@ void Process::use_disk_of(Process& owner) {
   owner.power_on();
   disk_owner_ = &owner;
   pages_.lose_all();
+  ++stage_.programs.endangered_pages;
 }
 
 // A simulated disk forgets its open files with its power. Their users would wait for ever.
@@ -102,6 +103,7 @@ void Process::kill() {
 }
 
 void Process::lose_power() {
+  ++stage_.programs.endangered_pages;
   for (Process* here : on_this_host()) here->machine_.power_off();
   for (Process* here : on_this_host()) here->kill();
 }

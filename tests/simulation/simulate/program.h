@@ -63,6 +63,7 @@ struct Programs {
   // The process dies in the apply() of these. No other poison has an effect on the state.
   std::set<std::string> poisons;
   std::optional<TxId> poisoned_at;
+  std::uint64_t endangered_pages = 0;  // how often a host may have lost its apply_notes
   std::set<std::string> dead;  // these hosts have died in apply() since the last tick
 
   std::vector<Bug> bugs;

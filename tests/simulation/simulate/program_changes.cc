@@ -125,9 +125,9 @@ void install_revision_everywhere(Stage& stage, unsigned revision) {
   stage.programs.other_revisions.clear();
 }
 
-// The transaction ends the process of each build (protocol R87). Replicas of its leader's build
-// skip it by themselves. Those of another build cannot know whether it was acknowledged, and wait
-// for an operator.
+// The transaction ends the process of each build (protocol R87). Its leader's host skips it.
+// With another build, or without that host's page, nobody knows whether it was acknowledged. The
+// replicas then wait for an operator.
 bool get_past_poison(Stage& stage) {
   Host* active = stage.leader();
   if (active == nullptr || !active->may_submit()) return false;
@@ -136,6 +136,7 @@ bool get_past_poison(Stage& stage) {
   programs.poisons.insert(poison);
   programs.poisoned_at.reset();
   const std::uint64_t installs = programs.installs;
+  const std::uint64_t endangered_pages = programs.endangered_pages;
   const bool had_other_build = !programs.unusual.empty();
   const SubmissionId id{{stage.random().uuid(), active->core().applied()}, 1};
   active->submit_numbered(id, poison, [](const Result<Committed>&) {});
@@ -145,7 +146,8 @@ bool get_past_poison(Stage& stage) {
   if (gets_other_build) install_revision_everywhere(stage, ++programs.revisions);
   stage.strike();
   stage.pass(stage.up_to(stage.lease + 1s));
-  if (!gets_other_build && programs.installs == installs && !had_other_build) {
+  if (!gets_other_build && programs.installs == installs && !had_other_build &&
+      programs.endangered_pages == endangered_pages) {
     stage.count("poison that needs no operator");
   } else if (programs.poisoned_at && stage.random().percent(70)) {
     stage.count("poison that is skipped");
