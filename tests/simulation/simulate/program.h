@@ -64,7 +64,7 @@ struct Programs {
   std::set<std::string> poisons;
   std::optional<TxId> poisoned_at;
   std::uint64_t endangered_pages = 0;  // how often a host may have lost its apply_notes
-  std::set<std::string> dead;  // these hosts have died in apply() since the last tick
+  std::set<std::string> dead;          // these hosts have died in apply() since the last tick
 
   std::vector<Bug> bugs;
   std::map<std::string, bool> short_of_memory;  // by host; true: it undoes the transaction
