@@ -232,7 +232,10 @@ Task<Result<TxId>> Leader::apply_record(FrameKind kind, std::string body) {
   CO_ASSIGN_OR_RETURN(const TxId txid, co_await commits_.append_record(kind, std::move(body)));
   while (!commits_.applier().broken() && (state_.position().txid < txid || !state_.is_readable()))
     co_await seams_.clock.after(std::chrono::milliseconds(1));
-  if (const auto& broken = commits_.applier().broken()) co_return fail(*broken);
+  if (const std::optional<Error> broken = commits_.applier().broken()) {
+    end(*broken);  // now, so that the caller never sees this error beside a healthy status
+    co_return fail(*broken);
+  }
   co_return txid;
 }
 
