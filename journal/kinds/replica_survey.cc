@@ -34,12 +34,21 @@ class NodeSurvey final : public ReplicaSurvey {
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
+    constexpr std::chrono::seconds kWriterPatience{4};
     while (findings().leader() == nullptr && !has_heard_all()) co_await when_news();
-    const ReplicaFindings found = findings();
-    if (found.leader() == nullptr)
-      co_return fail(
-          found.lack_of_leader().within("only the leader can do this (see `varve ha transfer`)"));
-    co_return co_await pause_elections(seams_, found.identity(), found.leader()->node, seconds);
+    const std::chrono::nanoseconds until = seams_.clock.now() + kWriterPatience;
+    while (true) {
+      const ReplicaFindings found = findings();
+      if (found.leader() == nullptr)
+        co_return fail(
+            found.lack_of_leader().within("only the leader can do this (see `varve ha transfer`)"));
+      const Result<void> paused =
+          co_await pause_elections(seams_, found.identity(), found.leader()->node, seconds);
+      // A node that has just started may list the leader before its writer has connected.
+      if (paused || paused.error().code() != ErrorCode::kNotFound || seams_.clock.now() >= until)
+        co_return paused;
+      co_await seams_.clock.after(std::chrono::milliseconds(100));
+    }
   }
 
  private:
