@@ -387,24 +387,17 @@ void QuorumWriter::signal_idle() {
   }
 }
 
-// No submitter waits for the last checksums, and the nodes may have stopped first. But readers need
-// that record (R170), so slow disks get more time than silent nodes.
-Task<void> QuorumWriter::until_checksums_given_up() {
-  constexpr std::chrono::milliseconds kSilenceMax{500};
-  const std::chrono::nanoseconds until = seams_.clock.since_boot() + QuorumMembers::kFarewell;
-  do co_await seams_.clock.after(kSilenceMax);
-  while (seams_.clock.since_boot() < std::min(until, members_.heard_by_majority() + kSilenceMax));
-}
-
 Task<Result<void>> QuorumWriter::do_close() {
   hold_->end();
   if (!pending_.empty()) {
     auto paf = kj::newPromiseAndFulfiller<void>();
     idle_ = kj::mv(paf.fulfiller);
+    // The nodes may have stopped first, and nobody waits for the last checksums.
     const bool has_only_checksums = std::ranges::all_of(pending_, [](const auto& one) {
       return one.frame->header().frame_kind() == FrameKind::kChecksums;
     });
-    if (has_only_checksums) paf.promise = paf.promise.exclusiveJoin(until_checksums_given_up());
+    if (has_only_checksums)
+      paf.promise = paf.promise.exclusiveJoin(seams_.clock.after(std::chrono::milliseconds(500)));
     co_await kj::mv(paf.promise);
   }
   if (over_) co_return fail(*over_);

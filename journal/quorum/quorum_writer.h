@@ -246,7 +246,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   void help_late_frame();
   void heed_election();
   void signal_idle();
-  Task<void> until_checksums_given_up();
   Task<Result<void>> do_close();
 
   Seams seams_;
