@@ -125,6 +125,10 @@ Result<Running> Running::on_this_thread() {
   return fail(ErrorCode::kRefused, "no replica runs a transaction, a query or a call here");
 }
 
+const JavaMachine* Running::machine_in_transaction() {
+  return running_here.view == nullptr ? running_here.machine : nullptr;
+}
+
 Result<std::uint64_t> JavaMachine::serve_timers(const JavaTimers::Request& request) const {
   if (timers_ == nullptr) return fail(ErrorCode::kRefused, "the timers are of another replica");
   const JavaView* const view = running_here.view;

@@ -44,6 +44,8 @@ struct Running {
   Call* call = nullptr;
 
   static Result<Running> on_this_thread();
+  // Null: this thread runs no transaction. It allocates nothing.
+  static const JavaMachine* machine_in_transaction();
 };
 
 class JavaMachine final : public StateMachine, public KnowsThrowPlaces {

@@ -13,10 +13,13 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "editlog/format/log_level.h"
 #include "java/native/java_machine.h"
 #include "java/native/named_options.h"
 #include "java/native/native_methods.h"
 #include "java/native/session.h"
+#include "library/records/change_rule.h"
+#include "varve/query.h"
 #include "varve/timers.h"
 
 namespace varve::java {
@@ -118,6 +121,17 @@ NATIVE(jlong, transactionTime) {
     return static_cast<std::uint64_t>(
         transaction_time(*running.machine).time_since_epoch().count());
   });
+}
+
+NATIVE(jlong, queryTime) {
+  return answer_or_throw<jlong>(env, kVarveException, []() -> Result<std::uint64_t> {
+    return static_cast<std::uint64_t>(query_time().time_since_epoch().count());
+  });
+}
+
+NATIVE(jint, featureVersion) {
+  const JavaMachine* const machine = Running::machine_in_transaction();
+  return static_cast<jint>(machine == nullptr ? newest_level() : feature_version_of(*machine));
 }
 
 NATIVE(jlong, timers, jint set, jint verb, jbyteArray key, jlong number) {

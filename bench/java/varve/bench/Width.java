@@ -31,7 +31,7 @@ import varve.StateRange;
  * </pre>
  */
 public final class Width extends MapState {
-  private static long sink;
+  private static transient long sink;
 
   private final StateMap<String, String> jobs = map("jobs", Codec.STRING, Codec.STRING);
   private final StateRange<CompoundKey<String, String>, String> byOwner =

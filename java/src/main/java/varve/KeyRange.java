@@ -46,9 +46,12 @@ final class KeyRange {
 
   /** Precondition: the last byte of the prefix is not 0xff. */
   KeyRange startingWith(byte[] prefix) {
-    byte[] end = prefix.clone();
-    end[end.length - 1]++;
-    return atLeast(prefix).below(end);
+    return atLeast(prefix).below(afterAllWith(prefix));
+  }
+
+  /** What is left from the keys with that prefix on. It has the precondition of startingWith(). */
+  KeyRange fromPrefix(byte[] prefix) {
+    return descends ? below(afterAllWith(prefix)) : atLeast(prefix);
   }
 
   private KeyRange atLeast(byte[] key) {
@@ -58,6 +61,12 @@ final class KeyRange {
   private KeyRange below(byte[] key) {
     boolean isLower = high == null || ByteKeys.compare(key, high) < 0;
     return isLower ? new KeyRange(low, key, descends) : this;
+  }
+
+  private static byte[] afterAllWith(byte[] prefix) {
+    byte[] end = prefix.clone();
+    end[end.length - 1]++;
+    return end;
   }
 
   /** No byte string lies between the key and the result. */

@@ -27,7 +27,7 @@ public final class Leadership {
    */
   public boolean holds() {
     try {
-      return session.ask(handle -> Native.holds(handle, epoch));
+      return session.askAtOnce(handle -> Native.holds(handle, epoch));
     } catch (VarveException closed) {
       return false;
     }

@@ -3,11 +3,11 @@ package varve;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,9 +33,9 @@ import varve.internal.FieldWriter;
  * }
  * }</pre>
  *
- * <p>Only the maps are in an image. So a start refuses another field, unless that field is final and
- * its object cannot change. Declare such a field {@code transient} if it is a setting, or if {@link
- * #rebuild} makes it anew.
+ * <p>Only the maps are in an image. So a start refuses another field that can hold state, also a
+ * static one. Declare such a field {@code transient} if it is a setting, or if {@link #rebuild}
+ * makes it anew.
  *
  * <p>A transaction is all or nothing. When {@code apply} throws, Varve undoes its changes of the
  * maps. The submitter gets the reply of a {@link Rollback}, and {@code REFUSED} after another
@@ -59,6 +59,15 @@ public abstract class MapState implements StateMachine {
   private volatile int version;
   private Thread caller; // of the method that runs; no other thread can find itself here
   private boolean isRebuilding;
+  private volatile Object replicasLock; // the replica holds it while it calls this object
+  private LostState lostState; // null before the first start
+  private Sums sums; // null before the first rebuild
+
+  // These matter only without a replica.
+  String submitterOfCheck = "";
+  boolean hasChangedTimers;
+  private boolean isAdmitting;
+  private boolean hasShownMap;
 
   /** Declare the maps as fields of your class. */
   protected MapState() {}
@@ -143,20 +152,26 @@ public abstract class MapState implements StateMachine {
 
   /**
    * For {@code apply}: the name in the certificate of the transaction's submitter. It is empty
-   * without TLS, for a replica's own process, without a replica, and before the log has feature
-   * version 6. A query has {@link View#caller}.
+   * without TLS, for a replica's own process, and before the log has feature version 6. A query has
+   * {@link View#caller}, and a test has {@link StateMachines#checkAs}.
    */
   protected final String submitter() {
     checkIsInTransaction("submitter()");
-    return hasReplica == null ? "" : new String(StateMachines.unchecked(Native::submitter), UTF_8);
+    return hasReplica == null
+        ? submitterOfCheck
+        : new String(StateMachines.unchecked(Native::submitter), UTF_8);
   }
 
   /**
    * For {@code apply}: the leader's wall clock when it wrote this transaction. It is equal at each
-   * replay. A query gets the time of the last transaction. Without a replica it is the epoch.
+   * replay. Without a replica it is the epoch. Elsewhere it throws, because the time of an idle log
+   * stands still: a query or a call takes {@link View#time}.
    */
   protected final Instant transactionTime() {
-    checkHasView("transactionTime()");
+    if (!isInTransaction()) {
+      throw new IllegalStateException(
+          "transactionTime() needs a transaction. A query or a call takes View.time()");
+    }
     long micros = hasReplica == null ? 0 : StateMachines.unchecked(Native::transactionTime);
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
@@ -183,7 +198,10 @@ public abstract class MapState implements StateMachine {
   /** Changes the maps for that version, as {@link StateMachine#upgrade}. */
   protected void upgradeTo(int version) throws Exception {}
 
-  /** Makes transient fields anew from the maps, after a reset, a load and an undo. */
+  /**
+   * Makes transient fields anew from the maps, after a reset, a load and an undo. Varve may call it
+   * several times in a row. A primitive number to which it only adds begins at its first value.
+   */
   protected void rebuild() throws Exception {}
 
   /** The version of your rules that is in force. See {@link StateMachine#newestVersion}. */
@@ -221,6 +239,7 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void useVersion(int version) {
+    checkIsCalledByReplica("useVersion()");
     this.version = version;
   }
 
@@ -240,6 +259,10 @@ public abstract class MapState implements StateMachine {
 
   /** See StoredMap.records(). */
   Iterable<byte[]> records(FieldWriter out) {
+    checkIsCalledByReplica("save()");
+    if (lostState != null) {
+      lostState.checkTables();
+    }
     List<Iterable<byte[]>> parts = new ArrayList<>();
     maps.values().forEach(map -> parts.add(map.records(out)));
     return StateMachines.join(parts);
@@ -247,12 +270,14 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void reset() {
+    checkIsCalledByReplica("reset()");
     maps.values().forEach(StoredMap::forget);
     finishLoad();
   }
 
   @Override
   public final void load(ByteBuffer record) {
+    checkIsCalledByReplica("load()");
     MapRecord entry = new MapRecord(record.duplicate());
     mapOfEntry(entry).load(entry);
   }
@@ -271,21 +296,29 @@ public abstract class MapState implements StateMachine {
 
   @Override
   public final void finishLoad() {
+    checkIsCalledByReplica("finishLoad()");
     call(
         true,
         () -> {
-          rebuild();
+          sums = sums != null ? sums : new Sums(this);
+          if (Native.hasOldRules()) {
+            rebuild();
+          } else {
+            sums.rebuild(isEmpty());
+          }
           return null;
         });
   }
 
   @Override
   public final View view() {
+    checkIsCalledByReplica("view()");
     return new Frozen();
   }
 
   @Override
   public final long checksum() {
+    checkIsCalledByReplica("checksum()");
     long sum = 0;
     for (StoredMap<?> map : maps.values()) {
       sum += map.checksum() * (2L * map.name.hashCode() + 1);
@@ -314,11 +347,12 @@ public abstract class MapState implements StateMachine {
     return false;
   }
 
-  void belongTo(BooleanSupplier isOpen) throws VarveException {
+  void belongTo(BooleanSupplier isOpen, Object lock) throws VarveException {
     String mistake = mistake();
     if (mistake != null) {
       throw new VarveException(ErrorCode.INVALID_ARGUMENT, mistake, null);
     }
+    replicasLock = lock;
     hasReplica = isOpen;
   }
 
@@ -332,17 +366,37 @@ public abstract class MapState implements StateMachine {
         return "the map \"" + map.name + "\" has entries that are in no log: put them in apply()";
       }
     }
+    lostState = new LostState(this);
+    return lostState.mistake;
+  }
+
+  /** Those of the program's classes, static or not. */
+  List<Field> fields() {
+    List<Field> all = new ArrayList<>();
     for (Class<?> type = getClass(); type != MapState.class; type = type.getSuperclass()) {
-      for (Field field : type.getDeclaredFields()) {
-        if (isLostState(field)) {
-          return String.format(
-              "the field %s of %s is in no image, so a restart would lose its changes. Keep it in"
-                  + " a map(). Declare it transient if it is a setting, or if rebuild() makes it",
-              field.getName(), type.getName());
-        }
-      }
+      Collections.addAll(all, type.getDeclaredFields());
     }
-    return null;
+    return all;
+  }
+
+  /** Before the start: whether this code reads a map of this state. */
+  boolean readsAMap(Runnable code) {
+    hasShownMap = false;
+    code.run();
+    return hasShownMap;
+  }
+
+  /** For StateMachines.check: runs what a replica runs before the log, with the same limits. */
+  void admit(String submitter, byte[] transaction) throws Exception {
+    isAdmitting = true;
+    try {
+      validate(transaction.clone());
+      if (!submitter.isEmpty()) {
+        checkSubmitter(submitter, transaction.clone());
+      }
+    } finally {
+      isAdmitting = false;
+    }
   }
 
   /** The map as this thread may see it. */
@@ -354,13 +408,14 @@ public abstract class MapState implements StateMachine {
     if (view != null) {
       return find(map, view);
     }
-    if (hasReplica != null && hasReplica.getAsBoolean()) {
+    if (isAdmitting || hasReplica != null && hasReplica.getAsBoolean()) {
       throw new IllegalStateException(
           String.format(
               "only apply(), query(), upgradeTo() and rebuild() may use the map \"%s\" while the"
                   + " replica runs. Elsewhere read map.in(replica.view(View.class, freshness))",
               map.name));
     }
+    hasShownMap = true;
     return map;
   }
 
@@ -380,7 +435,7 @@ public abstract class MapState implements StateMachine {
         });
   }
 
-  /** For the library's own queries and calls. Only these have the view's timers and time too. */
+  /** For the library's own queries and calls. Only these have the view's timers too. */
   <T> T readForLibrary(View view, Callable<T> method) {
     ofLibrary.set(view);
     try {
@@ -406,7 +461,7 @@ public abstract class MapState implements StateMachine {
   }
 
   void checkIsInTransaction(String what) {
-    if (caller != Thread.currentThread() || isRebuilding) {
+    if (!isInTransaction()) {
       throw new IllegalStateException(what + " needs a transaction: do that in apply()");
     }
   }
@@ -435,7 +490,31 @@ public abstract class MapState implements StateMachine {
     }
   }
 
+  private boolean isEmpty() {
+    for (StoredMap<?> map : maps.values()) {
+      if (!map.isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isInTransaction() {
+    return caller == Thread.currentThread() && !isRebuilding;
+  }
+
+  /** The methods of StateMachine are public, and each uses the live maps. */
+  private void checkIsCalledByReplica(String method) {
+    if (hasReplica != null && !Thread.holdsLock(replicasLock) && hasReplica.getAsBoolean()) {
+      throw new IllegalStateException(
+          "only the replica may call "
+              + method
+              + " of its state. Elsewhere use replica.submit(), or replica.view()");
+    }
+  }
+
   private <T> T transact(Callable<T> method) {
+    checkIsCalledByReplica("apply()");
     undoLog.begin();
     hasBegunChange = true;
     try {
@@ -467,30 +546,6 @@ public abstract class MapState implements StateMachine {
     } finally {
       caller = null;
       isRebuilding = false;
-    }
-  }
-
-  private boolean isLostState(Field field) {
-    int modifiers = field.getModifiers();
-    if (Modifier.isStatic(modifiers) || Modifier.isTransient(modifiers) || field.isSynthetic()) {
-      return false;
-    }
-    try {
-      field.setAccessible(true);
-      Object value = field.get(this);
-      if (value instanceof StateMap || value instanceof StateRange || value instanceof Timers) {
-        return false;
-      }
-      return !Modifier.isFinal(modifiers)
-          || !(value == null || value instanceof Codec || Immutables.include(value));
-    } catch (IllegalAccessException | RuntimeException moduleIsClosed) {
-      Class<?> type = field.getType();
-      boolean mayBeMap =
-          type == StateMap.class
-              || Map.class.isAssignableFrom(type) && type.isAssignableFrom(StateRange.class);
-      return !mayBeMap
-          && type != Timers.class
-          && !(Modifier.isFinal(modifiers) && (type == Codec.class || Immutables.includeAll(type)));
     }
   }
 

@@ -13,7 +13,20 @@ final class Native {
 
   static final int INSIDE_STATE_MACHINE = 2;
 
+  /** The feature version that brings Loop and Sums: kLoopLevel in editlog/format/log_level.h. */
+  private static final int LOOP_LEVEL = 7;
+
+  static volatile boolean isLoaded;
+
   private Native() {}
+
+  /** Whether this thread runs a transaction that must keep the results of 0.9.0. */
+  static boolean hasOldRules() {
+    return isLoaded && featureVersion() < LOOP_LEVEL;
+  }
+
+  /** At the log's place of the transaction that this thread runs. Without one it is the newest. */
+  private static native int featureVersion();
 
   static native long create() throws VarveException;
 
@@ -42,11 +55,14 @@ final class Native {
   /** Precondition: this thread runs a query. */
   static native byte[] callerOfQuery() throws VarveException;
 
-  /** These two fail unless the native library runs a transaction or a query on this thread. */
+  /** These two fail unless the native library runs a transaction on this thread. */
   static native byte[] submitter() throws VarveException;
 
   /** In microseconds since 1970. */
   static native long transactionTime() throws VarveException;
+
+  /** In microseconds since 1970. It fails unless this thread runs a query or a call. */
+  static native long queryTime() throws VarveException;
 
   /** See java/native/java_timers.h. */
   static native long timers(int set, int verb, byte[] key, long number) throws VarveException;

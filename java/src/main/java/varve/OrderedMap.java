@@ -14,17 +14,18 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * The views of PersistentMap and StateMap. An iterator or a stream shows the map as it was when
- * that was made. Its changes go to the map as it is.
+ * that was made, unless it is a Loop. Its changes go to the map as it is.
  */
 abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
-  /** Returns the entries as they are now, from `first` on, or all if that is null. */
+  /** Returns the entries from `first` on, or all if that is null. */
   abstract <T> Iterable<T> walk(K first, BiFunction<K, V, T> make);
 
-  /** Returns the keys as they are now, and hands out no value. */
+  /** Returns the keys, and hands out no value. */
   abstract Iterable<K> walkKeys();
 
   /** False: size() must count. A stream of the first entries must not pay for that. */
@@ -32,9 +33,28 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
     return true;
   }
 
-  /** Returns the entries from this key on, as they are now. */
+  /** True: walk() and walkKeys() give a Loop. */
+  boolean hasLiveLoops() {
+    return false;
+  }
+
+  /** Returns the entries from this key on. */
   public Iterable<Map.Entry<K, V>> from(K first) {
-    return walk(Objects.requireNonNull(first), SimpleImmutableEntry::new);
+    Iterable<Map.Entry<K, V>> rest = walk(Objects.requireNonNull(first), SimpleImmutableEntry::new);
+    if (!hasLiveLoops()) {
+      return rest;
+    }
+    return new Iterable<>() {
+      @Override
+      public Iterator<Map.Entry<K, V>> iterator() {
+        return rest.iterator();
+      }
+
+      @Override
+      public Spliterator<Map.Entry<K, V>> spliterator() {
+        return split(rest, ORDERED);
+      }
+    };
   }
 
   @Override
@@ -88,7 +108,7 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
 
       @Override
       public Spliterator<V> spliterator() {
-        return split(iterator(), ORDERED);
+        return split(this, ORDERED);
       }
 
       @Override
@@ -108,20 +128,52 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
     };
   }
 
-  private <T> Spliterator<T> split(Iterator<T> items, int traits) {
+  private <T> Spliterator<T> split(Iterable<T> items, int traits) {
+    if (hasLiveLoops()) {
+      return new StepByStep<>(items, traits);
+    }
     return knowsSize()
-        ? Spliterators.spliterator(items, size(), traits)
-        : Spliterators.spliteratorUnknownSize(items, traits);
+        ? Spliterators.spliterator(items.iterator(), size(), traits)
+        : Spliterators.spliteratorUnknownSize(items.iterator(), traits);
   }
 
   private <T> Iterator<T> entries(Function<Map.Entry<K, V>, T> shown) {
     return new Remover<Map.Entry<K, V>, T>(walk(null, Setter::new), Map.Entry::getKey, shown);
   }
 
+  /**
+   * The stream of a Loop. Each step may change what follows. So it promises no size, and never
+   * splits: a parallel stream would read ahead, on threads that may not use the map.
+   */
+  private static final class StepByStep<T> extends Spliterators.AbstractSpliterator<T> {
+    private final Iterable<T> items;
+    private Iterator<T> begun; // by the stream's terminal operation
+
+    StepByStep(Iterable<T> items, int traits) {
+      super(Long.MAX_VALUE, traits);
+      this.items = items;
+    }
+
+    @Override
+    public boolean tryAdvance(Consumer<? super T> action) {
+      begun = begun != null ? begun : items.iterator();
+      if (!begun.hasNext()) {
+        return false;
+      }
+      action.accept(begun.next());
+      return true;
+    }
+
+    @Override
+    public Spliterator<T> trySplit() {
+      return null;
+    }
+  }
+
   private abstract class Part<T> extends AbstractSet<T> {
     @Override
     public Spliterator<T> spliterator() {
-      return split(iterator(), ORDERED | DISTINCT);
+      return split(this, ORDERED | DISTINCT);
     }
 
     @Override
@@ -181,7 +233,11 @@ abstract class OrderedMap<K, V> extends AbstractMap<K, V> {
       if (last == null) {
         throw new IllegalStateException("remove() needs a call of next() before it");
       }
-      OrderedMap.this.remove(keyOf.apply(last));
+      if (items instanceof Loop) {
+        items.remove();
+      } else {
+        OrderedMap.this.remove(keyOf.apply(last));
+      }
       last = null;
     }
   }

@@ -3,8 +3,10 @@ package varve;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 
-/** Tells a query who asks: see {@link View#caller}. */
+/** Tells a query who asks, and when: see {@link View#caller} and {@link View#time}. */
 final class QueryCaller {
   /** True: the native library runs the query. False: a test does. Null: this thread runs none. */
   private static final ThreadLocal<Boolean> IS_NATIVE = new ThreadLocal<>();
@@ -30,5 +32,20 @@ final class QueryCaller {
     } catch (VarveException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  static Instant time() {
+    if (Boolean.FALSE.equals(IS_NATIVE.get())) {
+      return Instant.EPOCH;
+    }
+    try {
+      if (Native.isLoaded) {
+        return Instant.EPOCH.plus(Native.queryTime(), ChronoUnit.MICROS);
+      }
+    } catch (VarveException isNoQuery) {
+      // The library's text names the functions of C++.
+    }
+    throw new IllegalStateException(
+        "View.time() works only on the thread of a query or a call. apply() has transactionTime()");
   }
 }

@@ -256,11 +256,11 @@ public final class Replica implements Endpoint {
       Replica replica = new Replica(session);
       session.start(
           handle -> {
+            Callbacks calls = new Callbacks(machine, listener, replica, session, nativeDirectory);
             if (machine instanceof MapState) {
-              ((MapState) machine).belongTo(session.watch::isOpen);
+              ((MapState) machine).belongTo(session.watch::isOpen, calls);
             }
             byte[] all = options.withDefault("build", Build.of(machine)).toBytes();
-            Callbacks calls = new Callbacks(machine, listener, replica, session, nativeDirectory);
             Native.startReplica(handle, all, calls, calls.traits(), calls.exchange);
             calls.checkReset();
             session.isReplica = true;

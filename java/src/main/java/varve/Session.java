@@ -125,15 +125,20 @@ final class Session {
   }
 
   static Session create(Path nativeDirectory) throws VarveException {
+    Session session = new Session(Waits.call(() -> createNative(nativeDirectory)));
+    session.watch.start();
+    session.events.start();
+    return session;
+  }
+
+  private static long createNative(Path nativeDirectory) throws VarveException {
     try {
       Native.LIBRARY.load(nativeDirectory, "libvarve_java.so", "index");
     } catch (IOException e) {
       throw new VarveException(ErrorCode.IO, e.getMessage(), e);
     }
-    Session session = new Session(Native.create());
-    session.watch.start();
-    session.events.start();
-    return session;
+    Native.isLoaded = true;
+    return Native.create();
   }
 
   /** After a failure the session is closed. */
@@ -151,6 +156,12 @@ final class Session {
   }
 
   <T> T ask(Question<T> question) throws VarveException {
+    checkIsOutsideView();
+    return Waits.call(() -> askAtOnce(question));
+  }
+
+  /** For a native call that never waits. A virtual thread makes that call itself. */
+  <T> T askAtOnce(Question<T> question) throws VarveException {
     enter();
     try {
       return question.ask(handle.address);
@@ -238,6 +249,7 @@ final class Session {
     Objects.requireNonNull(wanted, "freshness");
     return request(
         question,
+        !caller.isEmpty(), // a client of that name asks, and waits for the answer when it ends
         (at, number) ->
             Native.query(at, number, name, question, wanted.latest, wanted.txid, wanted.withinMs));
   }
@@ -246,15 +258,24 @@ final class Session {
   CompletableFuture<Answer> callAs(String caller, byte[] message) {
     byte[] name = caller.getBytes(UTF_8);
     Objects.requireNonNull(message, "message");
-    return request(message, (at, number) -> Native.call(at, number, name, message));
+    return request(message, false, (at, number) -> Native.call(at, number, name, message));
   }
 
-  private CompletableFuture<Answer> request(byte[] input, Request request) {
+  private CompletableFuture<Answer> request(byte[] input, boolean waits, Request request) {
     Pending future = new Pending(this, Throwables.idOf(true, input));
     long number = lastQuery.decrementAndGet();
     queries.put(number, future);
+    Question<Void> send =
+        at -> {
+          request.send(at, number);
+          return null;
+        };
     try {
-      run(at -> request.send(at, number));
+      if (waits) {
+        ask(send);
+      } else {
+        askAtOnce(send);
+      }
     } catch (VarveException e) {
       queries.remove(number);
       future.completeExceptionally(e);
@@ -328,7 +349,11 @@ final class Session {
   private void cutCloseShort() throws VarveException {
     try {
       if (handle.enterUntilGivenUp()) {
-        Native.cutCloseShort(handle.address);
+        Waits.call(
+            () -> {
+              Native.cutCloseShort(handle.address);
+              return null;
+            });
       }
       LOG.warn("the JVM ends before the close has; nothing acknowledged is lost");
     } finally {
@@ -376,10 +401,14 @@ final class Session {
     }
   }
 
-  private void enter() throws VarveException {
+  private void checkIsOutsideView() throws VarveException {
     if (inStateMachine == Thread.currentThread()) {
       throw new VarveException(ErrorCode.INVALID_ARGUMENT, "view() has called Varve", null);
     }
+  }
+
+  private void enter() throws VarveException {
+    checkIsOutsideView();
     if (!handle.enter()) {
       throw closed();
     }

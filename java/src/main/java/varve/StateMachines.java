@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
@@ -60,7 +61,8 @@ public final class StateMachines {
    *   <li>the loaded machine saves other records, has another checksum, or replies in another way;
    *   <li>a machine that replays all transactions differs from the first one;
    *   <li>the result of {@code save()} or of {@code view()} changes with later transactions;
-   *   <li>{@code reset()} leaves something behind.
+   *   <li>{@code reset()} leaves something behind;
+   *   <li>no transaction has changed the state, so that the check has seen nothing.
    * </ul>
    *
    * <p>The order of the records does not count. The check runs the newest version, and leaves out
@@ -73,13 +75,30 @@ public final class StateMachines {
    */
   public static void check(
       Supplier<? extends StateMachine> machines, List<byte[]> transactions, byte[]... questions) {
+    checkAs(machines, transactions.stream().map(one -> Map.entry("", one)).toList(), questions);
+  }
+
+  /**
+   * As {@link #check}, but each transaction has a submitter: {@code Map.entry("ann", bytes)}. A
+   * {@link MapState} finds that name in {@code submitter()}. The check leaves out what {@code
+   * checkSubmitter()} refuses. The empty name is the replica's own process, which always passes.
+   */
+  public static void checkAs(
+      Supplier<? extends StateMachine> machines,
+      List<Map.Entry<String, byte[]>> transactions,
+      byte[]... questions) {
     StateMachine first = started(machines.get());
     StateMachine replaying = started(machines.get());
     StateMachine reused = started(machines.get());
     List<byte[]> empty = copyOf(first.save());
     long txid = 0;
-    for (byte[] transaction : transactions) {
-      if (!isValid(first, transaction)) {
+    boolean hasChanged = false;
+    Exception refusal = null; // the last one
+    for (Map.Entry<String, byte[]> transaction : transactions) {
+      try {
+        admit(first, transaction);
+      } catch (Exception refused) {
+        refusal = refused;
         continue;
       }
       String at = " at transaction " + ++txid;
@@ -96,7 +115,8 @@ public final class StateMachines {
       sameRecords(empty, reused.save(), "reset() leaves something behind," + before);
       load(reused, records);
 
-      Reply reply = first.apply(txid, bufferOf(transaction));
+      Reply reply = apply(first, txid, transaction);
+      hasChanged |= !Arrays.deepEquals(sorted(records).toArray(), sorted(first.save()).toArray());
       follow(replaying, txid, transaction, reply, "apply() is not deterministic" + at);
       compare(first, replaying, questions, "apply() or save() is not deterministic" + at);
       String lost = "apply() depends on something that save() and load() do not keep" + at;
@@ -117,6 +137,14 @@ public final class StateMachines {
     StateMachine loaded = started(machines.get());
     load(loaded, copyOf(first.save()));
     compare(first, loaded, questions, "load() does not restore what save() gave, at the end");
+    if (!hasChanged && !(first instanceof MapState maps && maps.hasChangedTimers)) {
+      throw new AssertionError(
+          String.format(
+              "no transaction has changed the state, so the check has seen nothing: %d of %d were"
+                  + " refused before apply(). If the program needs submitters, use checkAs()",
+              transactions.size() - txid, transactions.size()),
+          refusal);
+    }
   }
 
   private static StateMachine started(StateMachine machine) {
@@ -129,13 +157,21 @@ public final class StateMachines {
     return machine;
   }
 
-  private static boolean isValid(StateMachine machine, byte[] transaction) {
-    try {
-      machine.validate(bufferOf(transaction));
-      return true;
-    } catch (Exception refused) {
-      return false;
+  private static void admit(StateMachine machine, Map.Entry<String, byte[]> transaction)
+      throws Exception {
+    if (machine instanceof MapState maps) {
+      maps.admit(transaction.getKey(), transaction.getValue());
+    } else {
+      machine.validate(bufferOf(transaction.getValue()));
     }
+  }
+
+  private static Reply apply(
+      StateMachine machine, long txid, Map.Entry<String, byte[]> transaction) {
+    if (machine instanceof MapState maps) {
+      maps.submitterOfCheck = transaction.getKey();
+    }
+    return machine.apply(txid, bufferOf(transaction.getValue()));
   }
 
   private static void load(StateMachine machine, List<byte[]> records) {
@@ -144,8 +180,12 @@ public final class StateMachines {
   }
 
   private static void follow(
-      StateMachine machine, long txid, byte[] transaction, Reply expected, String problem) {
-    same(expected, machine.apply(txid, bufferOf(transaction)), problem + ": the reply");
+      StateMachine machine,
+      long txid,
+      Map.Entry<String, byte[]> transaction,
+      Reply expected,
+      String problem) {
+    same(expected, apply(machine, txid, transaction), problem + ": the reply");
   }
 
   private static void compare(
@@ -175,11 +215,13 @@ public final class StateMachines {
   /** Replicas compare a sum over the records, which has no order. */
   private static void sameRecords(
       Iterable<byte[]> expected, Iterable<byte[]> found, String problem) {
-    List<byte[]> one = copyOf(expected);
-    List<byte[]> other = copyOf(found);
-    one.sort(ByteKeys::compare);
-    other.sort(ByteKeys::compare);
-    sameLists(one, other, problem);
+    sameLists(sorted(expected), sorted(found), problem);
+  }
+
+  private static List<byte[]> sorted(Iterable<byte[]> records) {
+    List<byte[]> copy = copyOf(records);
+    copy.sort(ByteKeys::compare);
+    return copy;
   }
 
   private static void same(Object expected, Object found, String problem) {

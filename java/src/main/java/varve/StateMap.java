@@ -5,7 +5,11 @@ import java.util.function.BiFunction;
 
 /**
  * A map of a {@link MapState}. It stores bytes, in the order of the keys' bytes. Neither keys nor
- * values may be null. An iterator shows the map as it was when the iterator was made.
+ * values may be null.
+ *
+ * <p>A loop or a stream may change the map. It visits the keys that were there when it began, if
+ * they still exist, and sees their present values. Before the log has feature version 7, it shows
+ * the map as it was at its beginning.
  *
  * <p>Within one transaction a value is an object, as in any map: {@code apps.get(id).attempts++}
  * changes the state. The map encodes such values when the transaction ends, and before each read of
@@ -79,5 +83,10 @@ public final class StateMap<K, V> extends OrderedMap<K, V> {
   @Override
   Iterable<K> walkKeys() {
     return all.walkKeys();
+  }
+
+  @Override
+  boolean hasLiveLoops() {
+    return all.hasLiveLoops();
   }
 }

@@ -14,7 +14,7 @@ import java.util.function.BiFunction;
 
 /**
  * A {@link StateMap} in its order, an index, or a range of either. All that StateMap says of its
- * values and its iterators holds here too. {@code size()} of a part counts its entries.
+ * values and its loops holds here too. {@code size()} of a part counts its entries.
  *
  * @param <K> the keys
  * @param <V> the values
@@ -44,14 +44,31 @@ public final class StateRange<K, V> extends OrderedMap<K, V> implements Navigabl
    */
   public static <A, B, V> StateRange<B, V> startingWith(
       StateRange<CompoundKey<A, B>, V> map, A first) {
-    if (!(map.keys instanceof CompoundKey.Parts)) {
-      throw new IllegalArgumentException("the keys' codec is not from CompoundKey.codec()");
-    }
-    CompoundKey.Parts<A, B> parts = (CompoundKey.Parts<A, B>) map.keys;
-    byte[] part = CompoundKey.join(StoredMap.encode(parts.first, requireNonNull(first)), NO_BYTES);
-    byte[] prefix = map.behindPrefix(part);
+    byte[] prefix = prefixOf(map, first);
     return new StateRange<>(
-        map.stored, map.tree, parts.second, prefix, map.range.startingWith(prefix));
+        map.stored, map.tree, partsOf(map).second, prefix, map.range.startingWith(prefix));
+  }
+
+  /**
+   * Returns the entries from this first part on, in the direction of the map. For an index these
+   * are the entries from that key of the index on. So {@code from(byRoom, need).firstEntry()} is
+   * the best fit.
+   */
+  public static <A, B, V> StateRange<CompoundKey<A, B>, V> from(
+      StateRange<CompoundKey<A, B>, V> map, A first) {
+    return map.with(map.range.fromPrefix(prefixOf(map, first)));
+  }
+
+  private static <A, B> byte[] prefixOf(StateRange<CompoundKey<A, B>, ?> map, A first) {
+    byte[] part = StoredMap.encode(partsOf(map).first, requireNonNull(first));
+    return map.behindPrefix(CompoundKey.join(part, NO_BYTES));
+  }
+
+  private static <A, B> CompoundKey.Parts<A, B> partsOf(StateRange<CompoundKey<A, B>, ?> map) {
+    if (map.keys instanceof CompoundKey.Parts<A, B> parts) {
+      return parts;
+    }
+    throw new IllegalArgumentException("the keys' codec is not from CompoundKey.codec()");
   }
 
   /**
@@ -124,7 +141,7 @@ public final class StateRange<K, V> extends OrderedMap<K, V> implements Navigabl
       return;
     }
     for (byte[] key : stored.tree(tree).walkRange(range, (key, value) -> key)) {
-      stored.replace(tree == StoredMap.PRIMARY ? key : CompoundKey.secondOf(key), null);
+      stored.replace(StoredMap.keyInMap(tree, key), null);
     }
   }
 
@@ -267,15 +284,25 @@ public final class StateRange<K, V> extends OrderedMap<K, V> implements Navigabl
   <T> Iterable<T> walk(K first, BiFunction<K, V, T> make) {
     StoredMap<V> map = stored.visible();
     KeyRange rest = first == null ? range : range.from(bytesOf(first), true);
-    Tree<byte[], byte[]> entries = map.tree(tree);
     BiFunction<byte[], byte[], V> lender = map.lender(tree);
-    return entries.walkRange(
-        rest, (key, value) -> make.apply(keyOf(key), lender.apply(key, value)));
+    return walk(map, rest, (key, value) -> make.apply(keyOf(key), lender.apply(key, value)));
   }
 
   @Override
   Iterable<K> walkKeys() {
-    return stored.visible().tree(tree).walkRange(range, (key, value) -> keyOf(key));
+    return walk(stored.visible(), range, (key, value) -> keyOf(key));
+  }
+
+  private <T> Iterable<T> walk(
+      StoredMap<V> map, KeyRange some, BiFunction<byte[], byte[], T> make) {
+    return map.hasLiveLoops()
+        ? () -> new Loop<>(map, tree, some, make)
+        : map.tree(tree).walkRange(some, make);
+  }
+
+  @Override
+  boolean hasLiveLoops() {
+    return stored.visible().hasLiveLoops();
   }
 
   @Override

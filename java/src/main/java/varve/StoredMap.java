@@ -20,6 +20,9 @@ final class StoredMap<V> {
 
   private static final byte[][] NO_PLACES = {};
 
+  /** An entry of one tree. */
+  record Entry(byte[] key, byte[] value) {}
+
   final String name;
   final MapState state;
   private final Codec<?> keys;
@@ -69,8 +72,44 @@ final class StoredMap<V> {
       return (key, stored) -> decode(values, stored);
     }
     long changesThen = changes;
-    return (key, stored) ->
-        lend(number == PRIMARY ? key : CompoundKey.secondOf(key), stored, changes == changesThen);
+    return (key, stored) -> lend(keyInMap(number, key), stored, changes == changesThen);
+  }
+
+  /** For the key of an entry of that tree. */
+  static byte[] keyInMap(int number, byte[] key) {
+    return number == PRIMARY ? key : CompoundKey.secondOf(key);
+  }
+
+  /** It grows with each change. */
+  long changes() {
+    return changes;
+  }
+
+  /** Whether a loop follows the changes of this map. Otherwise it shows a frozen copy. */
+  boolean hasLiveLoops() {
+    return !isFrozen() && !Native.hasOldRules();
+  }
+
+  /**
+   * Returns what has become of an entry that the tree had after `changesThen` changes: the same
+   * object if nothing, and null if the tree lacks the entry. In an index its key may be another.
+   */
+  Entry present(int number, Entry old, long changesThen) {
+    if (changes == changesThen && (number == PRIMARY || loans.isEmpty())) {
+      return old;
+    }
+    byte[] key = keyInMap(number, old.key);
+    // A change in place may move the entry. To store each loan at each step would take too long.
+    Loans.Loan<V> loan = number == PRIMARY ? null : loans.get(key);
+    if (loan != null) {
+      storeIfChanged(loan);
+    }
+    byte[] value = changes == changesThen ? old.value : trees.get(PRIMARY).get(key);
+    if (value == null || value == old.value) {
+      return value == null ? null : old;
+    }
+    byte[] place = number == PRIMARY ? key : placesOf(key, value)[number - 1];
+    return place == null ? null : new Entry(place, value);
   }
 
   V put(byte[] key, V value) {

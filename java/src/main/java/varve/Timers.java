@@ -96,6 +96,8 @@ public final class Timers {
     state.checkIsInTransaction("a change of timers");
     if (state.hasReplica()) {
       ask(verb, key, value);
+    } else {
+      state.hasChangedTimers = true;
     }
   }
 

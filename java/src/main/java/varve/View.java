@@ -1,6 +1,7 @@
 package varve;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
 
 /** The state as it was at one transaction. It never changes. See {@link StateMachine#view}. */
 @FunctionalInterface
@@ -20,5 +21,16 @@ public interface View {
    */
   static String caller() {
     return QueryCaller.name();
+  }
+
+  /**
+   * For a query or a call: this replica's wall clock. A watch whose query asks here runs again each
+   * second, which it does not for {@link Instant#now()}. In {@link StateMachines#check} the time is
+   * the epoch.
+   *
+   * @throws IllegalStateException if this thread runs no query and no call
+   */
+  static Instant time() {
+    return QueryCaller.time();
   }
 }

@@ -99,6 +99,12 @@ public class ClientTest extends World {
     final StateMap<Long, String> trail = map("trail", Codec.LONG, Codec.STRING);
 
     @Override
+    protected void validate(byte[] user) {
+      assertThrows(IllegalStateException.class, this::submitter);
+      assertThrows(IllegalStateException.class, this::transactionTime);
+    }
+
+    @Override
     protected void checkSubmitter(String submitter, byte[] user) {
       if (!Arrays.equals(bytes(submitter), user)) {
         throw new SecurityException("you are " + submitter);
@@ -107,6 +113,7 @@ public class ClientTest extends World {
 
     @Override
     protected Reply apply(long txid, byte[] user) {
+      assertThrows(IllegalStateException.class, View::time);
       trail.put(txid, submitter() + "@" + transactionTime());
       return Reply.of(0, trail.get(txid));
     }
@@ -114,7 +121,8 @@ public class ClientTest extends World {
     @Override
     protected Reply query(byte[] question) {
       assertThrows(IllegalStateException.class, this::submitter);
-      return Reply.of(transactionTime().getEpochSecond(), trail.values().toString());
+      assertThrows(IllegalStateException.class, this::transactionTime);
+      return Reply.of(View.time().getEpochSecond(), trail.values().toString());
     }
   }
 

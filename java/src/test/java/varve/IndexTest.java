@@ -3,17 +3,23 @@ package varve;
 import static java.util.stream.Collectors.toList;
 import static org.junit.Assert.assertArrayEquals;
 import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertNotNull;
+import static org.junit.Assert.assertNull;
 import static org.junit.Assert.assertThrows;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.junit.Test;
 
 /** Indexes, compound keys and ranges. */
@@ -64,12 +70,73 @@ public class IndexTest {
     return random.nextBoolean() ? range : range.descendingMap();
   }
 
+  private static List<Integer> idsOf(Map<CompoundKey<Integer, Integer>, byte[]> index) {
+    return index.keySet().stream().map(CompoundKey::second).toList();
+  }
+
+  /** Puts, removes or changes in place a job near that key, in the map and in the model. */
+  private void changeNear(int near, Random random) {
+    int key = near + random.nextInt(9) - 4;
+    byte[] job = {(byte) random.nextInt(QUEUES), (byte) random.nextInt()};
+    int kind = random.nextInt(3);
+    if (kind == 0) {
+      assertArrayEquals(model.remove(key), state.jobs.remove(key));
+    } else if (kind == 1 || !model.containsKey(key)) {
+      assertArrayEquals(model.put(key, job), state.jobs.put(key, job.clone()));
+    } else {
+      model.put(key, job);
+      System.arraycopy(job, 0, state.jobs.get(key), 0, job.length);
+    }
+  }
+
+  /** The model visits a copy of the keys, and looks each one up. Queue 0 means the whole map. */
+  private void loopWithChanges(
+      Random random, NavigableMap<Integer, byte[]> range, Set<Integer> keys, int queue) {
+    Iterator<Integer> expected = List.copyOf(keys).iterator();
+    Supplier<Integer> nextOfModel =
+        () -> {
+          while (expected.hasNext()) {
+            int key = expected.next();
+            if (model.containsKey(key) && (queue == 0 || model.get(key)[0] == queue)) {
+              return key;
+            }
+          }
+          return null;
+        };
+    BiConsumer<Integer, byte[]> body = // null: this view does not show that part
+        (key, job) -> {
+          Integer right = nextOfModel.get();
+          assertNotNull(right);
+          assertEquals(right, key == null ? right : key);
+          assertArrayEquals(model.get(right), job == null ? model.get(right) : job);
+          for (int changes = random.nextInt(4); changes > 0; changes--) {
+            changeNear(right, random);
+          }
+        };
+    switch (random.nextInt(7)) {
+      case 0 -> range.forEach(body);
+      case 1 -> range.keySet().forEach(key -> body.accept(key, null));
+      case 2 -> range.sequencedValues().forEach(job -> body.accept(null, job));
+      case 3 -> range.values().stream().peek(job -> body.accept(null, job)).toArray();
+      case 4 -> range.keySet().parallelStream().forEach(key -> body.accept(key, range.get(key)));
+      case 5 -> range.entrySet().stream().forEach(one -> body.accept(one.getKey(), one.getValue()));
+      default -> {
+        for (var all = range.entrySet().iterator(); all.hasNext(); ) {
+          Map.Entry<Integer, byte[]> entry = all.next();
+          all.hasNext(); // a look ahead must pass no key that the body puts back
+          body.accept(entry.getKey(), entry.getValue());
+        }
+      }
+    }
+    assertNull(nextOfModel.get());
+  }
+
   private void step(Random random) {
     int key = random.nextInt(KEYS);
     byte queue = (byte) (1 + random.nextInt(QUEUES - 1));
     long seed = random.nextLong();
     StateRange<Integer, byte[]> ofQueue = StateRange.startingWith(state.byQueue, (int) queue);
-    switch (random.nextInt(8)) {
+    switch (random.nextInt(11)) {
       case 0:
       case 1:
         for (int i = 0; i < 60; i++) {
@@ -101,6 +168,20 @@ public class IndexTest {
         break;
       case 6:
         assertEquals(printed(some(copyOf(model, queue), seed)), printed(some(ofQueue, seed)));
+        break;
+      case 7:
+        loopWithChanges(random, some(state.jobs.sorted(), seed), some(model, seed).keySet(), 0);
+        break;
+      case 8:
+        loopWithChanges(
+            random, some(ofQueue, seed), some(copyOf(model, queue), seed).keySet(), queue);
+        break;
+      case 9:
+        List<Integer> fromQueue = new ArrayList<>();
+        for (int one = queue; one < QUEUES; one++) {
+          fromQueue.addAll(copyOf(model, one).keySet());
+        }
+        assertEquals(fromQueue, idsOf(StateRange.from(state.byQueue, (int) queue)));
         break;
       default:
         assertEquals(printed(some(model, seed)), printed(some(state.jobs.sorted(), seed)));
@@ -145,6 +226,37 @@ public class IndexTest {
     state.save().forEach(record -> loaded.load(ByteBuffer.wrap(record)));
     expectModel(loaded, loaded.view(), model);
     assertEquals(state.checksum(), loaded.checksum());
+  }
+
+  @Test
+  public void fromGivesTheEntriesFromAKeyOfTheIndexInBothDirections() {
+    Map.of(-7, 3, 1, 1, 2, 3, 3, 4).forEach((id, queue) -> state.jobs.put(id, jobOf(queue)));
+    assertEquals(List.of(-7, 2, 3), idsOf(StateRange.from(state.byQueue, 2)));
+    assertEquals(List.of(-7, 2, 3), idsOf(StateRange.from(state.byQueue, 3)));
+    assertEquals(List.of(2, -7, 1), idsOf(StateRange.from(state.byQueue.descendingMap(), 3)));
+    assertNull(StateRange.from(state.byQueue, 5).firstEntry());
+  }
+
+  private static byte[] jobOf(int queue) {
+    return new byte[] {(byte) queue};
+  }
+
+  @Test
+  public void aLoopVisitsAnEntryThatMovesWithinTheIndexOnceAndWithItsNewKey() {
+    Map.of(1, 1, 2, 2, 3, 3, 4, 4).forEach((id, queue) -> state.jobs.put(id, jobOf(queue)));
+    List<String> seen = new ArrayList<>();
+    var all = state.byQueue.headMap(CompoundKey.of(8, 0)).keySet().iterator();
+    while (all.hasNext()) {
+      seen.add(all.next().toString());
+      if (seen.size() == 1) {
+        state.jobs.get(1)[0] = 5;
+        state.jobs.get(2)[0] = 6;
+        state.jobs.put(3, jobOf(9));
+        all.remove();
+      }
+    }
+    assertEquals(List.of("1/1", "6/2", "4/4"), seen);
+    assertEquals(Set.of(2, 3, 4), state.jobs.keySet());
   }
 
   @Test

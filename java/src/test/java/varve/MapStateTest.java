@@ -242,6 +242,11 @@ public class MapStateTest extends World {
     expect(ErrorCode.REFUSED, "may change the map \"apps\"", failureOf(replica.query(bytes(""))));
     assertThrows(IllegalStateException.class, () -> state.apps.get("a"));
     assertThrows(IllegalStateException.class, () -> state.apps.remove("a"));
+    assertThrows(IllegalStateException.class, state::view);
+    assertThrows(IllegalStateException.class, state::save);
+    assertThrows(IllegalStateException.class, state::checksum);
+    assertThrows(IllegalStateException.class, state::reset);
+    assertThrows(IllegalStateException.class, () -> state.apply(9, ByteBuffer.wrap(bytes("a"))));
     View view = replica.view(View.class, Freshness.LATEST);
     write(replica, "a");
     assertEquals(1, state.apps.in(view).get("a").attempts);
@@ -271,7 +276,9 @@ public class MapStateTest extends World {
     refuses("the field nextId", new Counting() {});
     refuses("the field index", new Indexing());
     refuses("the field count", new Atomic());
-    assertThrows(AssertionError.class, () -> StateMachines.check(Counting::new, asList()));
+    AssertionError ofCheck =
+        assertThrows(AssertionError.class, () -> StateMachines.check(Counting::new, asList()));
+    expect("the field nextId", ofCheck.getMessage());
     Apps filled = new Apps();
     filled.history.put(0L, "");
     refuses("\"history\" has entries that are in no log", filled);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.Test;
@@ -26,6 +27,109 @@ public class StateMachinesTest {
     check(Notes::new);
     check(
         () -> new Notes().throwing("validate b", new RuntimeException()).throwing("apply b", null));
+  }
+
+  /** Only users may draw a number. */
+  private static class Lottery extends MapState {
+    final Map<String, Long> numbers = map("numbers", Codec.STRING, Codec.LONG);
+
+    long draw() {
+      return numbers.size();
+    }
+
+    @Override
+    protected void checkSubmitter(String submitter, byte[] transaction) {
+      if (submitter.equals("worker")) {
+        throw new SecurityException("no user");
+      }
+    }
+
+    @Override
+    protected Reply apply(long txid, byte[] transaction) {
+      if (submitter().isEmpty()) {
+        return Reply.of(1);
+      }
+      numbers.put(submitter(), draw());
+      return Reply.OK;
+    }
+
+    @Override
+    protected Reply query(byte[] question) {
+      return Reply.of(View.time().getNano());
+    }
+  }
+
+  private static AssertionError failureAs(String submitter, Supplier<Lottery> machines) {
+    List<Map.Entry<String, byte[]>> story = List.of(Map.entry(submitter, bytes("")));
+    return assertThrows(AssertionError.class, () -> StateMachines.checkAs(machines, story));
+  }
+
+  @Test
+  public void theNamesOfSubmittersReachTheRules() {
+    StateMachines.checkAs(
+        Lottery::new, List.of(Map.entry("ann", bytes("")), Map.entry("bob", bytes(""))), bytes(""));
+    Random random = new Random(1);
+    class Fair extends Lottery {
+      @Override
+      long draw() {
+        return random.nextLong();
+      }
+    }
+    World.expect("not deterministic", failureAs("ann", Fair::new).getMessage());
+  }
+
+  @Test
+  public void itFailsWhenNoTransactionHasChangedTheState() {
+    World.expect("nothing: 0 of 1 were refused", failureAs("", Lottery::new).getMessage());
+    World.expect("no user", failureAs("worker", Lottery::new).getCause().getMessage());
+    assertThrows(AssertionError.class, () -> StateMachines.check(Notes::new, List.of()));
+    class Peeking extends Lottery {
+      @Override
+      protected void validate(byte[] transaction) {
+        numbers.size();
+      }
+    }
+    World.expect("may use the map", failureAs("ann", Peeking::new).getCause().getMessage());
+  }
+
+  @Test
+  public void aChangeOfATimerIsAChangeOfTheState() {
+    class Alarm extends MapState {
+      final Timers alarms = timers("alarms", key -> {});
+
+      @Override
+      protected Reply apply(long txid, byte[] transaction) {
+        if (transaction.length > 0) {
+          alarms.setAt("a", transactionTime());
+        }
+        return Reply.OK;
+      }
+    }
+    StateMachines.check(Alarm::new, List.of(bytes("set")));
+    assertThrows(AssertionError.class, () -> StateMachines.check(Alarm::new, List.of(bytes(""))));
+  }
+
+  @Test
+  public void itFindsARebuildThatAddsToWhatIsThere() {
+    class Listing extends Lottery {
+      final transient List<String> names = new ArrayList<>();
+
+      @Override
+      long draw() {
+        names.add(submitter());
+        return names.size();
+      }
+
+      @Override
+      protected void rebuild() {
+        names.addAll(numbers.keySet());
+      }
+    }
+    List<Map.Entry<String, byte[]>> story =
+        List.of(Map.entry("ann", bytes("")), Map.entry("bob", bytes("")));
+    AssertionError found =
+        assertThrows(AssertionError.class, () -> StateMachines.checkAs(Listing::new, story));
+    World.expect("leaves behind", found.getMessage());
   }
 
   @Test

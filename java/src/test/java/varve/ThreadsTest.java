@@ -8,13 +8,16 @@ import static org.junit.Assert.assertTrue;
 
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.Test;
 
 /** Closes, interrupts, and calls on the wrong thread. */
@@ -182,6 +185,90 @@ public class ThreadsTest extends World {
       replica.close();
     }
     until(() -> seen.stream().noneMatch(Thread::isAlive));
+  }
+
+  /** The program of the next test. Its JVM has one carrier. */
+  public static final class OneCarrier {
+    /** Each call waits for the loop, and only a later virtual thread lets the loop go on. */
+    private static void runsBeside(Notes notes, String place, Notes.Action call) throws Exception {
+      CountDownLatch waits = new CountDownLatch(1);
+      CountDownLatch released = new CountDownLatch(1);
+      notes.on(
+          place,
+          () -> {
+            waits.countDown();
+            released.await();
+          });
+      FutureTask<Void> task = new FutureTask<>(() -> new Notes().on("", call).pass(""), null);
+      Thread.ofVirtual().start(task);
+      waits.await();
+      Thread.ofVirtual().start(released::countDown);
+      task.get(40, TimeUnit.SECONDS);
+    }
+
+    public static void main(String[] args) throws Exception {
+      Notes notes = new Notes();
+      Replica.Builder builder = Replica.builder(args[0]).option("create_if_missing", true);
+      CompletableFuture<Replica> started = new CompletableFuture<>();
+      runsBeside(notes, "reset", () -> started.complete(builder.start(notes)));
+      Replica replica = started.get();
+      runsBeside(
+          notes,
+          "apply a",
+          () -> {
+            replica.submit(bytes("a"));
+            replica.view(View.class, Freshness.LATEST);
+          });
+      runsBeside(notes, "save", replica::checkpoint);
+      runsBeside(notes, "query b", () -> replica.queryAs("ann", bytes("b")).get());
+      LogReader reader = LogReader.builder(args[0]).from(1000).open();
+      FutureTask<?> reading = new FutureTask<>(() -> reader.next(Duration.ofDays(1)));
+      Thread follower = Thread.ofVirtual().start(reading);
+      until(() -> follower.getState() == Thread.State.WAITING);
+      Thread.ofVirtual().start(follower::interrupt);
+      Throwable end = assertThrows(ExecutionException.class, reading::get).getCause();
+      assertEquals(InterruptedException.class, end.getClass());
+      runsBeside(notes, "apply c", () -> closeAfter(replica, "c"));
+    }
+
+    private static void closeAfter(Replica replica, String note) throws VarveException {
+      replica.submit(bytes(note));
+      replica.close();
+    }
+  }
+
+  @Test
+  public void aWaitingCallHoldsNoCarrier() throws Exception {
+    runJava(
+        "-Djdk.virtualThreadScheduler.parallelism=1",
+        "-Djdk.virtualThreadScheduler.maxPoolSize=1",
+        "-cp", classPath(), OneCarrier.class.getName(), journal());
+  }
+
+  @Test
+  public void aVirtualThreadGetsTheErrorsAndGivesItsClassLoader() throws Exception {
+    List<ClassLoader> loaders = new CopyOnWriteArrayList<>();
+    Notes notes = new Notes();
+    notes.on("apply a", () -> loaders.add(Thread.currentThread().getContextClassLoader()));
+    try (URLClassLoader loader = new URLClassLoader(new URL[0])) {
+      Callable<Boolean> work =
+          () -> {
+            Thread.currentThread().setContextClassLoader(loader);
+            Replica replica = start(notes);
+            write(replica, "a");
+            notes.on("validate b", replica::status);
+            expect(ErrorCode.REFUSED, "has called Varve", failureOf(replica.submit(bytes("b"))));
+            Thread.currentThread().interrupt();
+            replica.checkpoint();
+            replica.close();
+            expect(ErrorCode.CLOSED, "closed", assertThrows(VarveException.class, replica::lead));
+            return Thread.interrupted();
+          };
+      FutureTask<Boolean> task = new FutureTask<>(work);
+      Thread.ofVirtual().start(task);
+      assertTrue(task.get());
+      assertEquals(List.of(loader), loaders);
+    }
   }
 
   /** The program of the next test. Its JVM ends under load. */

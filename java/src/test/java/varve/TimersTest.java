@@ -192,6 +192,33 @@ public class TimersTest extends World {
   }
 
   @Test
+  public void aWatchThatAsksForTheTimeRunsAgainWithoutAWrite() throws Exception {
+    class Clock extends MapState {
+      @Override
+      protected Reply apply(long txid, byte[] transaction) {
+        return Reply.OK;
+      }
+
+      @Override
+      protected Reply query(byte[] question) {
+        return Reply.of(View.time().toEpochMilli());
+      }
+
+      @Override
+      protected Reply onCall(Call call, byte[] message) {
+        return query(message);
+      }
+    }
+    Replica replica = start(new Clock());
+    BlockingQueue<Long> times = new LinkedBlockingQueue<>();
+    replica.watch(bytes(""), (now, error) -> times.add(error == null ? now.reply().code() : 0));
+    long first = times.take();
+    assertTrue(first > 0 && times.take() > first);
+    assertTrue(replica.callAs("a", bytes("")).get().reply().code() > first);
+    assertThrows(IllegalStateException.class, View::time);
+  }
+
+  @Test
   public void theMetricsHaveTheProgramsGauges() throws Exception {
     Replica replica = own(file().option("http", "127.0.0.1:0").start(new Crew()));
     write(replica, "lease a 600000");
