@@ -125,6 +125,37 @@ Result<SocketEntry> entry_in_proc(const SocketEnd& peer, const SocketEnd& own) {
   return no_such_socket();
 }
 
+// The kernel shows this number for each user that the namespace of this process does not map.
+uid_t overflow_user() {
+  constexpr uid_t kUsual = 65'534;
+  static const uid_t user = [] {
+    uid_t set = 0;
+    return std::ifstream("/proc/sys/kernel/overflowuid") >> set ? set : kUsual;
+  }();
+  return user;
+}
+
+// kPermission: the number may stand for any user outside this process's namespace.
+Result<void> require_one_user_behind(uid_t user) {
+  if (user != overflow_user()) return ok();
+  constexpr const char* kMap = "/proc/self/uid_map";
+  std::ifstream map(kMap);
+  if (!map && errno == ENOENT) return ok();  // this kernel has no user namespaces
+  // A lack of descriptors passes, so the peer shall try again.
+  if (!map)
+    return fail(ErrorCode::kBusy,
+                fmt::format("{}: {}", kMap, std::generic_category().message(errno)));
+  std::uint64_t mapped = 0;
+  for (std::uint64_t inner = 0, outer = 0, count = 0; map >> inner >> outer >> count;)
+    mapped += count;
+  if (mapped == UINT32_MAX) return ok();
+  return fail(ErrorCode::kPermission,
+              fmt::format("without TLS this port serves only its own user and root, and its user "
+                          "namespace shows each outside user as uid {}; run the server under "
+                          "another uid, use TLS, or set allow_insecure at the server",
+                          user));
+}
+
 Result<void> require_own_user_or_root(kj::AsyncIoStream& stream) {
   if (stream.getFd() == nullptr) return ok();  // a stream without a socket stays in this process
   const auto is_unknown = [](const Result<uid_t>& user) {
@@ -135,7 +166,7 @@ Result<void> require_own_user_or_root(kj::AsyncIoStream& stream) {
   constexpr int kListingsMax = 3;
   for (int i = 0; i < kListingsMax && is_unknown(user); ++i)
     user = user_of_peer(stream, SocketTable::kProc);
-  if (user && (*user == 0 || *user == ::geteuid())) return ok();
+  if (user && (*user == 0 || *user == ::geteuid())) return require_one_user_behind(*user);
   if (!user && !is_unknown(user)) return fail(user.error());
   // A lack of descriptors passes, so the peer shall try again.
   const bool may_pass = !user && user.error().code() == ErrorCode::kIo;

@@ -4,8 +4,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <kj/io.h>
+#include <sched.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
+
+#include <fstream>
+#include <optional>
 
 #include "tests/support/other_user.h"
 
@@ -35,6 +40,15 @@ class PeerUser : public ::testing::TestWithParam<SocketTable> {
       return false;
     stream_ = port->accept().wait(io_.waitScope);
     return true;
+  }
+  // The check of a new connection, in a child that has first taken this step. nullopt: the step
+  // has failed.
+  std::optional<bool> passes_after(bool (*step)()) {
+    const pid_t child = ::fork();
+    if (child == 0) ::_exit(!step() || !connect() ? 2 : static_cast<int>(check().has_value()));
+    int status = 0;
+    EXPECT_TRUE(::waitpid(child, &status, 0) == child && WIFEXITED(status));
+    return WEXITSTATUS(status) == 2 ? std::nullopt : std::optional(WEXITSTATUS(status) == 1);
   }
   Result<uid_t> user() { return user_of_peer(*stream_, GetParam()); }
   Result<void> check() { return user_check_of_port(false, false)(*stream_); }
@@ -76,6 +90,22 @@ TEST_P(PeerUser, of_another_user_is_refused_and_does_not_become_root_by_closing)
   peer_ = nullptr;
   EXPECT_FALSE(user());
   EXPECT_EQ(check().error().code(), ErrorCode::kClosed);
+}
+
+TEST_P(PeerUser, nobody_of_a_user_namespace_may_be_anybody_and_is_refused) {
+  // The new namespace maps no user, so this process is nobody there, and so is its peer.
+  const std::optional<bool> passes = passes_after([] { return ::unshare(CLONE_NEWUSER) == 0; });
+  if (!passes) GTEST_SKIP() << "this process may not make a user namespace";
+  EXPECT_FALSE(*passes);
+}
+
+TEST_P(PeerUser, nobody_outside_any_namespace_is_one_user_and_passes) {
+  std::uint64_t mapped = 0;
+  std::ifstream("/proc/self/uid_map") >> mapped >> mapped >> mapped;
+  if (mapped != UINT32_MAX) GTEST_SKIP() << "this process runs in a user namespace";
+  const std::optional<bool> passes = passes_after([] { return ::setuid(OtherUser::kUid) == 0; });
+  if (!passes) GTEST_SKIP() << "only root may act as another user";
+  EXPECT_TRUE(*passes);
 }
 
 INSTANTIATE_TEST_SUITE_P(Tables, PeerUser,
