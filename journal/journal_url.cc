@@ -34,6 +34,25 @@ Result<std::string> parse_path(std::string_view url, std::string_view path) {
   return std::string(path);
 }
 
+// `options` come behind the '?' of file:// or shared://.
+Result<void> read_directory_options(std::string_view url, std::string_view options,
+                                    JournalUrl& result) {
+  const bool is_shared = result.kind == JournalUrl::Kind::kShared;
+  for (bool is_first = true;; is_first = false) {
+    const bool is_last = options.find_first_of("&?") == std::string_view::npos;
+    const std::string_view option = take_until(options, "&?");
+    if (!is_shared || option.substr(0, option.find('=')) != "elect")
+      return refuse(url, fmt::format("{} is unknown: {}", title_of_option(option),
+                                     is_shared ? "shared:// has only elect=yes and elect=no"
+                                               : "file:// has no options"));
+    if (!is_first) return refuse(url, "the option elect is given twice");
+    result.elects = option == "elect=yes";
+    if (!result.elects && option != "elect=no")
+      return refuse(url, "the option elect is neither yes nor no");
+    if (is_last) return ok();
+  }
+}
+
 // Why `host` is not HOST:PORT, if it is not.
 std::optional<std::string_view> host_defect(std::string_view host) {
   const auto is_odd = [](unsigned char c) {
@@ -53,6 +72,7 @@ std::optional<std::string_view> host_defect(std::string_view host) {
 
 Result<JournalUrl> parse_quorum(std::string_view url) {
   std::string_view rest = url.substr(kQuorum.size());
+  if (rest.contains('?')) return refuse(url, "quorum:// has no options");
   const auto slash = rest.find('/');
   if (slash == std::string_view::npos) return refuse(url, "the journal's name is missing");
   JournalUrl result;
@@ -100,14 +120,12 @@ Result<JournalUrl> parse_journal_url(std::string_view url) {
   } else if (url.starts_with(kShared)) {
     result.kind = JournalUrl::Kind::kShared;
     path = url.substr(kShared.size());
-    if (const std::size_t option = path.rfind("?elect="); option != std::string_view::npos) {
-      result.elects = path.substr(option) == "?elect=yes";
-      if (!result.elects && path.substr(option) != "?elect=no")
-        return refuse(url, "the option elect is neither yes nor no");
-      path = path.substr(0, option);
-    }
   } else {
     return refuse(url, "unknown kind");
+  }
+  if (const std::size_t mark = start_of_options(path); mark != std::string_view::npos) {
+    TRY(read_directory_options(url, path.substr(mark + 1), result));
+    path = path.substr(0, mark);
   }
   ASSIGN_OR_RETURN(result.path, parse_path(url, path));
   return result;

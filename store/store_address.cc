@@ -14,6 +14,7 @@ namespace varve {
 namespace {
 
 constexpr std::string_view kBehindScheme = "://";
+constexpr std::string_view kFileScheme = "file://";
 
 tl::unexpected<Error> bad_address(std::string why) {
   return fail(ErrorCode::kInvalidArgument, std::move(why));
@@ -42,13 +43,13 @@ Result<void> read_endpoint(std::string_view value, StoreAddress& address) {
   return ok();
 }
 
-Result<void> read_address_option(std::string_view key, std::string_view value,
-                                 StoreAddress& address) {
+Result<void> read_address_option(std::string_view title, std::string_view key,
+                                 std::string_view value, StoreAddress& address) {
   if (key == "endpoint") return read_endpoint(value, address);
   if (key != "tls" && key != "open") {
-    return bad_address(
-        "an option is not archive=, endpoint=, tls= or open=; keys come from files or the "
-        "environment");
+    return bad_address(fmt::format(
+        "{} is not archive=, endpoint=, tls= or open=; keys come from files or the environment",
+        title));
   }
   if (value != "yes" && value != "no") return bad_address(fmt::format("{}= is not yes or no", key));
   if (key == "tls" && address.scheme == "s3")
@@ -81,7 +82,6 @@ Result<StoreAddress> read_store_place(std::string_view text) {
 }
 
 Result<StoreAddress> read_store_directory(std::string_view text) {
-  constexpr std::string_view kFileScheme = "file://";
   if (text.starts_with(kFileScheme)) text.remove_prefix(kFileScheme.size());
   while (text.ends_with('/')) text.remove_suffix(1);
   if (!text.starts_with('/') || text.find('\0') != std::string_view::npos) {
@@ -89,6 +89,9 @@ Result<StoreAddress> read_store_directory(std::string_view text) {
         "expected /DIRECTORY, zk://HOST:PORT,.../PATH, hdfs://HOST:PORT,.../PATH or "
         "s3://BUCKET/PATH");
   }
+  if (const std::size_t mark = start_of_options(text); mark != std::string_view::npos)
+    return bad_address(fmt::format("it has {}, and a directory has no options",
+                                   title_of_option(text.substr(mark + 1))));
   return directory_address(std::string(text));
 }
 
@@ -102,10 +105,11 @@ Result<StoreAddress> read_store_address(std::string_view text,
   ASSIGN_OR_RETURN(StoreAddress address, read_store_place(take_until(text, "?")));
   std::set<std::string_view> seen;
   while (!text.empty()) {
+    const std::string title = title_of_option(text);
     const std::string_view key = take_until(text, "=");
-    if (!seen.insert(key).second) return bad_address("an option is given twice");
+    if (!seen.insert(key).second) return bad_address(title + " is given twice");
     if (key != "archive") {
-      TRY(read_address_option(key, take_until(text, "&"), address));
+      TRY(read_address_option(title, key, take_until(text, "&"), address));
     } else if (archive == nullptr) {
       return bad_address("only a journal's own store can have archive=");
     } else {
@@ -153,6 +157,26 @@ Result<StoreAddress> parse_store_address(std::string_view text) {
 
 Result<ArchivedStoreAddress> parse_archived_store_address(std::string_view text) {
   return naming_address(text, read_archived_address(text));
+}
+
+Result<StoreAddress> parse_recorded_store_address(std::string_view text) {
+  if (!text.starts_with(kFileScheme)) return parse_store_address(text);
+  return directory_address(std::string(text.substr(kFileScheme.size())));
+}
+
+std::size_t start_of_options(std::string_view path) {
+  path = path.substr(0, path.find_last_not_of('/') + 1);
+  std::size_t mark = path.find('?');
+  while (mark != std::string_view::npos && path.find('/', mark) < path.find('=', mark))
+    mark = path.find('?', mark + 1);
+  return mark;
+}
+
+std::string title_of_option(std::string_view option) {
+  constexpr std::size_t kNameBytesMax = 16;
+  const std::size_t end = option.find('=');
+  if (end > kNameBytesMax || !is_address_word(option.substr(0, end))) return "an option";
+  return fmt::format("the option \"{}\"", option.substr(0, end));
 }
 
 StoreAddress directory_address(std::string path) {

@@ -24,7 +24,7 @@ Task<Result<void>> open_archive_of(StoredObjects& objects, StoredPlace place,
                                    StoredVersion version) {
   const Seams seams = objects.seams();
   const std::string named = place.archive ? to_string(*place.archive) : version.archive;
-  CO_ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(named));
+  CO_ASSIGN_OR_RETURN(const StoreAddress archive, parse_recorded_store_address(named));
   if (named != version.archive) {  // the archive's hosts may have new names
     CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, archive));
     StoredObjects other(seams, kj::mv(store), place.patience);
@@ -78,7 +78,7 @@ StoredVersion new_stored_version(Random& random) {
   version.namespace_id = random.uuid();
   version.store_id = random.uuid();
   Configuration configuration;
-  configuration.level = kChecksumLevel;
+  configuration.level = kLoopLevel;
   configuration.members.push_back({version.store_id, "", MemberRole::kVoter});
   version.start.configuration = encode(configuration);
   version.start.position.digest =
@@ -122,7 +122,7 @@ Result<void> WatchedStores::watch(Seams seams, const StoredPlace& place,
   if (place.archive) {
     stores_.emplace_back(seams, *place.archive).watch();
   } else if (!version.archive.empty()) {
-    ASSIGN_OR_RETURN(const StoreAddress archive, parse_store_address(version.archive));
+    ASSIGN_OR_RETURN(const StoreAddress archive, parse_recorded_store_address(version.archive));
     stores_.emplace_back(seams, archive).watch();
   }
   return ok();

@@ -226,7 +226,7 @@ Task<Result<void>> StoredRemains::find_version(const JournalUrl& url, const std:
   CO_ASSIGN_OR_RETURN(version_, co_await version_in(*store_, kVersionObject));
   std::optional<StoreAddress> archive = url.archive;
   if (!archive && version_ && !version_->archive.empty()) {
-    CO_ASSIGN_OR_RETURN(archive, parse_store_address(version_->archive));
+    CO_ASSIGN_OR_RETURN(archive, parse_recorded_store_address(version_->archive));
   }
   if (archive) {
     CO_ASSIGN_OR_RETURN(archive_, co_await objects_to_read(store_->seams(), *archive));

@@ -41,6 +41,33 @@ TEST(JournalUrl, takes_blanks_and_semicolons_between_members_and_keeps_their_spe
   }
 }
 
+TEST(JournalUrl, takes_the_option_elect_and_a_question_mark_above_the_directory) {
+  EXPECT_TRUE(parse_journal_url("shared:///mnt/a/?elect=yes").value().elects);
+  EXPECT_FALSE(parse_journal_url("shared:///mnt/a?elect=no").value().elects);
+  EXPECT_EQ(parse_journal_url("shared:///why?/a?elect=yes").value().path, "/why?/a");
+  EXPECT_EQ(parse_journal_url("file:///why?/a=b").value().path, "/why?/a=b");
+}
+
+TEST(JournalUrl, refuses_each_option_that_it_does_not_understand) {
+  const auto why = [](const char* url) {
+    const Result<JournalUrl> parsed = parse_journal_url(url);
+    return parsed ? std::string() : parsed.error().text();
+  };
+  EXPECT_THAT(why("file:///x?elekt=yes"), HasSubstr("the option \"elekt\" is unknown"));
+  EXPECT_THAT(why("file:///x?elect=yes"), HasSubstr("file:// has no options"));
+  EXPECT_THAT(why("file:///x?archive=/y/z"), HasSubstr("\"archive\" is unknown"));
+  EXPECT_THAT(why("file:///x?/"), HasSubstr("an option is unknown"));
+  EXPECT_THAT(why("shared:///x?elekt=yes"), HasSubstr("\"elekt\" is unknown"));
+  EXPECT_THAT(why("shared:///x?tls=yes?elect=yes"), HasSubstr("\"tls\" is unknown"));
+  EXPECT_THAT(why("shared:///x?elect=yes&open=yes"), HasSubstr("\"open\" is unknown"));
+  EXPECT_THAT(why("shared:///x?elect=no?elect=yes"), HasSubstr("given twice"));
+  EXPECT_THAT(why("shared:///x?elect=yes&elect=yes"), HasSubstr("given twice"));
+  EXPECT_THAT(why("shared:///x?elect"), HasSubstr("neither yes nor no"));
+  EXPECT_THAT(why("shared:///x?elect=true"), HasSubstr("neither yes nor no"));
+  EXPECT_THAT(why("quorum://h1:1/rm?elect=yes"), HasSubstr("quorum:// has no options"));
+  EXPECT_THAT(why("zk://z/rm?elect=yes"), HasSubstr("the option \"elect\" is not"));
+}
+
 struct BadUrl {
   const char* url;
   const char* why;

@@ -29,7 +29,7 @@ using ::testing::IsEmpty;
 TEST(StoreAddress, reads_what_it_prints) {
   for (const char* text :
        {"zk://z1:2181,z2,[::1]:2181/varve/rm1?tls=yes&open=yes", "hdfs://service/varve/rm-1",
-        "s3://my.bucket/rm1?endpoint=https://host:9000", "store://mine/a", "file:///a b/c?d"})
+        "s3://my.bucket/rm1?endpoint=https://host:9000", "store://mine/a", "file:///a b/c?/d"})
     EXPECT_EQ(to_string(parse_store_address(text).value()), text);
   EXPECT_EQ(to_string(parse_store_address("zk://a:1; b:2/c/?tls=no\r\n").value()),
             "zk://a:1,b:2/c");
@@ -45,12 +45,21 @@ TEST(StoreAddress, gives_the_archive_the_options_behind_its_own_question_mark) {
             "zk://z/a?tls=yes s3://b/c?endpoint=http://h&open=yes");
 }
 
+TEST(StoreAddress, that_a_journal_has_stored_keeps_the_name_of_its_directory) {
+  EXPECT_EQ(parse_recorded_store_address("file:///b?tls=yes").value().path, "/b?tls=yes");
+  EXPECT_TRUE(parse_recorded_store_address("zk://z/b?tls=yes").value().tls);
+}
+
 TEST(StoreAddress, is_refused_with_the_reason_and_without_its_keys) {
   const std::map<std::string, std::string> refused = {
       {"s3://dummy:dummy/+?x@bucket/a", "holds a login"},
       {"s3a://dummy:dummy@bucket/a", "expected /DIRECTORY"},
       {"s3://b/a?secret_key=dummy", "keys come from"},
       {"s3://b/a?dummy", "keys come from"},
+      {"zk://z/a?opne=dummy", "the option \"opne\" is not"},
+      {"/backups/a?tls=dummy", "the option \"tls\", and a directory has no options"},
+      {"file:///backups/a?dummy", "a directory has no options"},
+      {"zk://z/a?archive=/b?tls=dummy", "a directory has no options"},
       {"s3://b/a&key=dummy", "part of the path"},
       {"s3://b/a?endpoint=https://id:dummy@h", "holds a login"},
       {"s3://b/a?endpoint=https://h/?key=dummy", "endpoint= is not"},

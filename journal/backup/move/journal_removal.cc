@@ -113,7 +113,7 @@ class StoredRemoval {
 
   // Several journals may share an archive. The names of each have the id of its store.
   Task<Result<void>> list_archive() {
-    CO_ASSIGN_OR_RETURN(const StoreAddress noted, parse_store_address(version_.archive));
+    CO_ASSIGN_OR_RETURN(const StoreAddress noted, parse_recorded_store_address(version_.archive));
     CO_ASSIGN_OR_RETURN(archive_, co_await open(url_.archive.value_or(noted)));
     const std::string id = to_hex(version_.store_id);
     const StoreNames folders{kPartsFolder, "journals"};
