@@ -26,7 +26,13 @@ OUT_OF_ORDER = 409
 def encoded(message: Message) -> bytes:
     if isinstance(message, bytes):
         return message
-    return (message if isinstance(message, str) else json.dumps(dict(message))).encode()
+    if isinstance(message, str):
+        return message.encode()
+    # dict() would also take a list, and make another message of it.
+    if not isinstance(message, Mapping):
+        raise TypeError(f"expected one message: a mapping, bytes or a str; "
+                        f"found {type(message).__name__}")
+    return json.dumps(dict(message)).encode()
 
 
 class Client:
@@ -78,15 +84,7 @@ class Client:
 
     def watch(self, question: Message) -> Iterator[Reply]:
         """The answer now, and again whenever it changes. A watch may skip a state."""
-        body = encoded(question)
-        last = self.query(body)
-        yield last
-        while True:
-            path = f"/v1/query?tag={last.tag}&wait={WATCH_WAIT_S}"
-            reply = self._ask("query", Request(path, body, wait_s=WATCH_WAIT_S))
-            if reply.tag != last.tag:
-                yield reply
-            last = reply
+        return self._changes_of(encoded(question))
 
     def close(self) -> None:
         """Ends the idle connections."""
@@ -97,6 +95,16 @@ class Client:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _changes_of(self, question: bytes) -> Iterator[Reply]:
+        last = self.query(question)
+        yield last
+        while True:
+            path = f"/v1/query?tag={last.tag}&wait={WATCH_WAIT_S}"
+            reply = self._ask("query", Request(path, question, wait_s=WATCH_WAIT_S))
+            if reply.tag != last.tag:
+                yield reply
+            last = reply
 
     def _submit_as(self, writer: Writer, transaction: bytes) -> Reply:
         """Nobody uses the writer again if an attempt may still take effect."""

@@ -106,6 +106,12 @@ class Requests(WithClient):
         self.assertEqual((error.status, error.code, error.may_have_taken_effect),
                          (400, "invalid_argument", False))
 
+    def test_each_method_refuses_what_is_not_one_message(self):
+        client = self.client()
+        for method in client.submit, client.query, client.call, client.watch:
+            for message in [], [put("a") | {"b": 1}], [("get", "a")], (), set(), None, 7:
+                self.assertRaisesRegex(TypeError, "expected one message", method, message)
+
     def test_a_write_behind_the_error_pages_of_a_proxy_takes_effect_once(self):
         proxy = self.proxy()
         client = self.enterContext(varve.Client([proxy.address], patience_s=PATIENCE_S))
