@@ -17,8 +17,9 @@
 // nonsense of them. MessageBytes gives the canonical form, and a copied struct keeps the fields
 // that this program does not know. A builder leaves old bytes behind when a union changes its
 // member. They look like such fields, so they are cleared only in the root of make_message(), and
-// in apply() for the types of the state's schema. The leader refuses a transaction that still has
-// such bytes. Apart from them, equal values have equal bytes.
+// in apply() for the types of the state's schema. The leader clears the others in a transaction,
+// and refuses it if the two schemas disagree about them. Apart from them, equal values have equal
+// bytes.
 #pragma once
 
 #include <capnp/any.h>

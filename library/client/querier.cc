@@ -140,7 +140,7 @@ void Querier::send() {
     batches[*index].all.push_back(
         {number, open.query.wanted, as_bytes(open.query.question),
          is_for_calls_ ? submit_wire::Queries::Kind::kCall : submit_wire::Queries::Kind::kQuery, 0,
-         open.query.caller});
+         open.query.caller, replicas[*index].note_for(as_bytes(open.query.question))});
     bytes[*index] += open.query.question.size() + open.query.caller.size();
     if (bytes[*index] >= submit_wire::kPieceBytes ||
         batches[*index].all.size() == submit_wire::kQueryWindow)

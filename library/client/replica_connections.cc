@@ -190,8 +190,9 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
     if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
-  return Leading{best->address, *best->channel, *best->standing, best->connection,
-                 is_replica_ ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow};
+  Leading leading = best->as_leading();
+  if (is_replica_) leading.call_window = submit_wire::kReplicaCallWindow;
+  return leading;
 }
 
 bool ReplicaConnections::can_submit_to(Uuid replica) const {
@@ -214,8 +215,7 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::taking_calls() {
   if (!leading || std::ranges::find(lines_, leading->connection, &Line::connection)->silent_for >=
                       kSilenceMaxForQueries)
     for (Line& line : lines_)
-      if (passes_calls(line.connection))
-        all.push_back({line.address, *line.channel, *line.standing, line.connection});
+      if (passes_calls(line.connection)) all.push_back(line.as_leading());
   if (all.empty() && leading) all.push_back(*leading);
   return all;
 }
@@ -225,7 +225,7 @@ std::vector<ReplicaConnections::Leading> ReplicaConnections::answering() {
   for (Line& line : lines_)
     if (is_of_journal(line) && line.is_for(Purpose::kQuery) &&
         line.silent_for < kSilenceMaxForQueries)
-      all.push_back({line.address, *line.channel, *line.standing, line.connection});
+      all.push_back(line.as_leading());
   return all;
 }
 

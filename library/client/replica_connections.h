@@ -54,11 +54,17 @@ class ReplicaConnections {
   // A connected replica, which need not be the leader. The references are valid until the next turn
   // of the loop.
   struct Leading {
+    // What this replica may hear of the residue in a question or a call (U18).
+    ResidueNote note_for(Bytes message) const {
+      return takes_residue_notes ? residue_note_of(message) : ResidueNote::kNone;
+    }
+
     const std::string& address;
     StreamChannel& channel;
     const submit_wire::Standing& standing;
     std::uint64_t connection;  // a number that no other connection has
     std::size_t call_window = submit_wire::kQueryWindow;
+    bool takes_residue_notes = false;
   };
 
   // `journal` is the namespace of the journal. If it is nil, keep_to() sets the namespace, or the
@@ -158,6 +164,14 @@ class ReplicaConnections {
       return denied ? denied : problem;
     }
     bool is_for(Purpose wanted) const { return !denials.at(static_cast<std::size_t>(wanted)); }
+    // Precondition: the replica has answered on the current connection.
+    Leading as_leading() {
+      return {.address = address,
+              .channel = *channel,
+              .standing = *standing,
+              .connection = connection,
+              .takes_residue_notes = directory && directory->takes_residue_notes};
+    }
 
     std::string address;
     Connect connect;

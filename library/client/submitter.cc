@@ -88,6 +88,7 @@ void Submitter::take() {
     for (const SubmitQueue::Numbered& one : batch->numbered)
       open_[first + one.index].digest = one.digest;
     for (auto& [index, why] : batch->unfit) open_[first + index].unfit = std::move(why);
+    for (const auto& [index, note] : batch->residues) open_[first + index].residue = note;
   }
 }
 
@@ -147,6 +148,8 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
                              form == Form::kWhole ? open.transaction : Bytes(), open.submitter});
     if (form == Form::kLeftOut)
       batch.entries.back().digest = static_cast<std::uint32_t>(open.digest);
+    else if (leader.takes_residue_notes)
+      batch.entries.back().residue = open.residue;
     if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.standing.applied);
     bytes += size;
   }

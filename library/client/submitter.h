@@ -64,6 +64,7 @@ class Submitter {
     std::string_view submitter{};  // in `keep`
     RequestDigest digest{};        // of one that has an `id`
     TxId sent_after{};             // was committed when it was first sent
+    ResidueNote residue{};
   };
   struct Answered {
     Taken taken;

@@ -128,6 +128,7 @@ void WatchSender::send() {
     batches[*best].all.push_back({open.sent_as, asks_anew ? Latest() : open.wait.wanted,
                                   as_bytes(open.wait.question),
                                   repeats ? Kind::kRepeatingWatch : Kind::kWatch, open.wait.tag});
+    batches[*best].all.back().residue = replicas[*best].note_for(as_bytes(open.wait.question));
     bytes += open.wait.question.size();
     if (bytes >= submit_wire::kPieceBytes || batches[*best].all.size() == submit_wire::kQueryWindow)
       flush();

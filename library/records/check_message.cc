@@ -11,6 +11,7 @@
 #include "library/records/canonical_copy.h"
 #include "library/records/canonical_form.h"
 #include "library/records/message_shape.h"
+#include "library/records/residue_note.h"
 #include "library/records/residue_scope.h"
 #include "varve/capnp.h"
 
@@ -54,15 +55,18 @@ MessageBytes::MessageBytes(const detail::MessageCheck& check, capnp::AnyStruct::
     : words_(root.canonicalize()), check_(&check) {
   if (auto cleared = check.without_residue(bytes(), false); cleared.size() > 0)
     words_ = kj::mv(cleared);
+  check.note_residue(bytes());
 }
 
 MessageBytes::MessageBytes(const detail::MessageCheck& check, capnp::MessageBuilder& message)
     : check_(&check) {
   const CanonicalCopy copy(message);
   words_ = check.without_residue(copy.bytes(), true);
-  if (words_.size() > 0) return;
-  words_ = kj::heapArray<capnp::word>(copy.bytes().size() / sizeof(capnp::word));
-  std::memcpy(words_.asBytes().begin(), copy.bytes().data(), copy.bytes().size());
+  if (words_.size() == 0) {
+    words_ = kj::heapArray<capnp::word>(copy.bytes().size() / sizeof(capnp::word));
+    std::memcpy(words_.asBytes().begin(), copy.bytes().data(), copy.bytes().size());
+  }
+  check.note_residue(bytes());
 }
 
 MessageBytes::MessageBytes(MessageBytes&& other) noexcept = default;
@@ -115,6 +119,11 @@ kj::Array<capnp::word> MessageCheck::without_residue(Bytes message, bool has_new
   const bool only_root = residue == Residue::kUnsure;
   if (residue == Residue::kKept || (only_root && !has_new_root)) return nullptr;
   return shape_->without_residue(message, only_root);
+}
+
+// Within a scope the message is a record or a reply, and no request.
+void MessageCheck::note_residue(Bytes message) const {
+  if (shape_ != nullptr && innermost_scope == nullptr) varve::note_residue(message, *shape_);
 }
 
 }  // namespace detail

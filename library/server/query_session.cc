@@ -9,6 +9,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/result.h"
+#include "library/query/call_runner.h"
+#include "library/records/message_shape.h"
 
 namespace varve {
 namespace {
@@ -57,6 +59,10 @@ kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries, bool i
 
 void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) {
   for (const submit_wire::Queries::One& query : queries.all) {
+    if (const Result<void> fits = check_residue(query); !fits) {
+      add_answer(query.number, fail(fits.error()), false);
+      continue;
+    }
     std::optional<Freshness> wanted = query.wanted;
     // The wait for a view is capped, so that the queries of a reader that has left do not count
     // against queries_max for up to an hour. A reader that is still there asks again.
@@ -80,6 +86,23 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
                  .abandoned = ended_.get_token()});
   }
   CHECK(unanswered_ <= window_, unanswered_);
+}
+
+// Residue does no harm in a question or a call, unless this program has a field there (U18).
+Result<void> QuerySession::check_residue(const submit_wire::Queries::One& query) {
+  const StateMachine& machine = thread_.shared.machine;
+  if (query.residue == ResidueNote::kNone || machine.keeps_unknown_fields()) return ok();
+  const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
+  auto& shape = shapes_.at(is_call ? 1 : 0);
+  if (!shape) {
+    const SchemaInfo schema = is_call ? schema_of_calls(machine) : machine.query_schema();
+    shape = MessageShape::of(schema.compiled, schema.transaction_type);
+  }
+  if (*shape == nullptr) return ok();
+  TRY(without_noted_residue(query.question, query.residue, **shape));
+  // A standby passes the call on, and the leader may have a newer schema.
+  if (is_call) note_residue(query.question, **shape);
+  return ok();
 }
 
 // The completion runs on the loop.

@@ -9,6 +9,7 @@
 //          becomes kBusy (Q11).
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -58,6 +59,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   };
 
   void run(const submit_wire::Queries& queries, bool is_of_replica);
+  Result<void> check_residue(const submit_wire::Queries::One& query);
   QueryCompletion completion_of(std::uint64_t number, const AnswerRoom& room);
   void on_answer(std::uint64_t number, Result<Answer> answer, std::shared_ptr<SharedAnswer> large);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
@@ -80,6 +82,8 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   std::uint64_t watch_bytes_ = 0;             // of the requests since the loop has last answered
   std::map<std::uint64_t, Watched> watches_;  // by the peer's number
   std::stop_source ended_;                    // tells the queries that have not begun
+  // Of the questions and of the calls. Each is made when a request first needs it.
+  std::array<std::optional<std::shared_ptr<const MessageShape>>, 2> shapes_;
   Signal answered_;
   Tasks tasks_;  // destroyed first
 };

@@ -153,6 +153,7 @@ Task<void> SubmitSession::tell_standing() {
       submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
       directory.passes_calls = ground_.passes_calls;
+      directory.takes_residue_notes = true;
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::Standing standing = thread_.standing();
@@ -326,7 +327,8 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
                         .id = &entry.id,
                         .reign = batch.reign,
                         .peer = is_trusted_ ? nullptr : &rights_.name,
-                        .forwarded_name = entry.submitter};
+                        .forwarded_name = entry.submitter,
+                        .residue = entry.residue};
   const bool has_bytes = entry.form != submit_wire::Entry::Form::kLeftOut;
   submission.digest = has_bytes ? digest_of_request(entry.bytes) : RequestDigest{entry.digest};
   if (entry.size > bytes_max_) submission.unfit = too_large(entry.size, bytes_max_);

@@ -51,6 +51,16 @@ std::optional<Error> SubmissionGate::refusal_of(Bytes transaction) const {
                            transaction.size(), in_force_->misfit_of(transaction)));
 }
 
+// A program that keeps unknown fields may have stored a newer field that neither schema knows.
+Result<kj::Array<capnp::word>> SubmissionGate::without_residue(Bytes transaction,
+                                                               ResidueNote note) const {
+  if (note == ResidueNote::kNone || allowed_ != Fit::kFits) return kj::Array<capnp::word>();
+  Result<kj::Array<capnp::word>> cleared = without_noted_residue(transaction, note, *own_);
+  if (cleared) return cleared;
+  return fail(cleared.error().within(
+      fmt::format("submitting a transaction of {} bytes", transaction.size())));
+}
+
 std::optional<Error> SubmissionGate::refusal_to_forward(Bytes transaction) const {
   const Fit fit = in_force_ == nullptr ? Fit::kFits : in_force_->fit_of(transaction);
   if (fit != Fit::kResidue && fit != Fit::kResidueInGroup) return std::nullopt;

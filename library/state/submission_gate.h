@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "library/records/message_shape.h"
+#include "library/records/residue_note.h"
 #include "varve/error.h"
 
 namespace varve {
@@ -28,6 +29,9 @@ class SubmissionGate {
   // Returns a kRefused error, or nullopt if the transaction passes. Without `needs_messages`, bytes
   // in another encoding than that of varve/capnp.h pass, and are left to validate().
   std::optional<Error> refusal_of(Bytes transaction) const;
+  // The transaction without the residue that its builder has noted (U18). Empty: the transaction
+  // stays as it is. Errors: kRefused.
+  Result<kj::Array<capnp::word>> without_residue(Bytes transaction, ResidueNote note) const;
   // For a replica that forwards the transaction. It refuses a new field that a leader with the
   // schema in force would take for residue.
   std::optional<Error> refusal_to_forward(Bytes transaction) const;

@@ -154,10 +154,27 @@ void SubmitQueue::set_gate(std::shared_ptr<const SubmissionGate> gate, bool forw
 }
 
 void SubmitQueue::show_to_gate(Submission& submission) const {
+  Bytes& transaction = submission.transaction;
+  if (!submission.residue) submission.residue = residue_note_of(transaction);
   const SubmissionGate* const gate = gate_;
-  if (submission.unfit || gate == nullptr || std::exchange(submission.gate, gate) == gate) return;
-  submission.unfit = forwards_ ? gate->refusal_to_forward(submission.transaction)
-                               : gate->refusal_of(submission.transaction);
+  if (gate == nullptr || std::exchange(submission.gate, gate) == gate) return;
+  if (forwards_) {
+    // The note goes to the leader, which decides.
+    if (!submission.unfit && submission.residue == ResidueNote::kNone)
+      submission.unfit = gate->refusal_to_forward(transaction);
+    return;
+  }
+  // An unfit transaction may be a repeat, and needs the digest of the bytes that are in the log.
+  Result<kj::Array<capnp::word>> cleared = gate->without_residue(transaction, *submission.residue);
+  if (cleared && cleared->size() > 0) {
+    const auto words = std::make_shared<const kj::Array<capnp::word>>(*std::move(cleared));
+    transaction = bytes_of_words(*words);
+    submission.cleared = words;
+    submission.digest = digest_of_request(transaction);
+    submission.residue = ResidueNote::kNone;
+  }
+  if (!submission.unfit)
+    submission.unfit = cleared ? gate->refusal_of(transaction) : cleared.error();
 }
 
 // The wait has a limit, because a completion may need a lock that the submitter holds.
@@ -175,6 +192,9 @@ void SubmitQueue::add(const Submission& submission, std::string_view name,
   Batch& batch = last_batch_for(bytes);
   batch.builder.add(submission.transaction, id, name);
   if (id != nullptr) batch.numbered.push_back({batch.completions.size(), *id, submission.digest});
+  if (const ResidueNote note = submission.residue.value_or(ResidueNote::kNone);
+      note != ResidueNote::kNone)
+    batch.residues.emplace(batch.completions.size(), note);
   const Clock* const timer = clock.load(std::memory_order_relaxed);
   batch.completions.emplace_back(std::move(done),
                                  timer == nullptr ? std::chrono::nanoseconds(0) : timer->now());

@@ -35,6 +35,7 @@
 
 #include "base/clock.h"
 #include "editlog/format/frame.h"
+#include "library/records/residue_note.h"
 #include "library/state/answer_record.h"
 #include "library/state/submission_gate.h"
 #include "library/state/user_completion.h"
@@ -62,6 +63,8 @@ struct Submission {
   std::optional<Error> unfit{};          // what is wrong with the transaction in itself
   const SubmissionGate* gate = nullptr;  // that has looked at it
   bool wakes_later = false;              // its submitter will call wake_if_wanted()
+  std::optional<ResidueNote> residue{};  // nullopt: the queue looks for a note of this process
+  std::shared_ptr<const void> cleared{};  // owns `transaction` once the gate has cleared it
 };
 
 struct SubmitQueueOptions {
@@ -88,6 +91,7 @@ class SubmitQueue {
     std::vector<Numbered> numbered{};
     // Numbered ones that must not be framed, and why. Each still needs the leader's answer (U5).
     std::map<std::size_t, Error> unfit{};
+    std::map<std::size_t, ResidueNote> residues{};  // by index; for a Submitter (U18)
   };
   enum class Full : std::uint8_t { kBlock, kRefuse, kPass };
 
@@ -106,7 +110,8 @@ class SubmitQueue {
 
   // Later submissions must pass this gate; null: none.
   void set_gate(std::shared_ptr<const SubmissionGate> gate, bool forwards = false);
-  // Lets the present gate look at the submission, unless that gate has done so. Any thread.
+  // Lets the present gate look at the submission, unless that gate has done so. The gate may
+  // replace the transaction by a copy without residue. Any thread.
   void show_to_gate(Submission& submission) const;
 
   // The oldest batch to be appended, or nothing: the queue is empty, and wake() is called for the

@@ -24,8 +24,11 @@ constexpr std::uint64_t kGreetingKnowsSkips = 4;
 // a client needs them.
 constexpr std::uint64_t kOffers = 1 | 2 | 8 | 16;
 constexpr std::uint64_t kOfPassedCalls = 4;
+constexpr std::uint64_t kOfResidueNotes = 32;
 // In the form of an entry: its digest and its submitter come before its bytes.
 constexpr std::uint32_t kEntryHasName = 0x100;
+// In the form of an entry, or in the kind of a query: a ResidueNote comes right after the head.
+constexpr std::uint32_t kHasResidueNote = 0x200;
 // In the code of an error: its cause is kSkipped.
 constexpr std::uint64_t kErrorOfSkip = 1;
 constexpr std::uint64_t kLastReport = 1;  // in the number of the head of a Heartbeat
@@ -85,7 +88,7 @@ struct QueryHead {
   enum class Form : std::uint32_t { kLatest, kAtLeast, kSchema };
   std::uint64_t number = 0;
   Form form = Form::kSchema;
-  Queries::Kind kind = Queries::Kind::kQuery;
+  std::uint32_t kind = 0;
   TxId at_least;
   std::uint32_t within_ms = 0;
   std::uint32_t size = 0;
@@ -108,6 +111,10 @@ static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
 
 bool has_tag(Queries::Kind kind) {
   return kind == Queries::Kind::kWatch || kind == Queries::Kind::kRepeatingWatch;
+}
+
+std::uint32_t flag_of(ResidueNote note) {
+  return note == ResidueNote::kNone ? 0 : kHasResidueNote;
 }
 
 class MessageWriter {
@@ -134,8 +141,10 @@ class MessageWriter {
     for (const Entry& entry : batch.entries) {
       const bool has_name = !entry.submitter.empty() || entry.digest != 0;
       put(EntryHead{entry.id,
-                    static_cast<std::uint32_t>(entry.form) | (has_name ? kEntryHasName : 0),
+                    static_cast<std::uint32_t>(entry.form) | (has_name ? kEntryHasName : 0) |
+                        flag_of(entry.residue),
                     entry.size});
+      if (entry.residue != ResidueNote::kNone) put(entry.residue);
       if (has_name) {
         put(std::uint64_t{entry.digest});
         put_text(entry.submitter);
@@ -159,7 +168,7 @@ class MessageWriter {
     put(std::uint64_t{queries.all.size()});
     for (const Queries::One& query : queries.all) {
       QueryHead head{.number = query.number,
-                     .kind = query.kind,
+                     .kind = static_cast<std::uint32_t>(query.kind) | flag_of(query.residue),
                      .size = static_cast<std::uint32_t>(query.question.size())};
       if (query.wanted) {
         const auto* at_least = std::get_if<AtLeast>(&*query.wanted);
@@ -168,6 +177,7 @@ class MessageWriter {
         head.within_ms = static_cast<std::uint32_t>(within_of(*query.wanted).count());
       }
       put(head);
+      if (query.residue != ResidueNote::kNone) put(query.residue);
       put_padded(as_text(query.question));
       if (query.kind == Queries::Kind::kCall) put_text(query.caller);
       if (has_tag(query.kind)) put(query.tag);
@@ -246,8 +256,10 @@ class MessageReader {
     if (is_good()) batch.entries.reserve(head.entries);
     while (is_good() && batch.entries.size() < head.entries) {
       const auto fixed = take<EntryHead>();
-      Entry entry{fixed.id, static_cast<Entry::Form>(fixed.form & ~kEntryHasName), fixed.size, {}};
-      require(entry.form <= Entry::Form::kLeftOut, "a transaction has an unknown form");
+      const auto form = static_cast<Entry::Form>(fixed.form & ~(kEntryHasName | kHasResidueNote));
+      require(form <= Entry::Form::kLeftOut, "a transaction has an unknown form");
+      Entry entry{fixed.id, form, fixed.size, {}};
+      entry.residue = take_note(fixed.form);
       if ((fixed.form & kEntryHasName) != 0) {
         const auto digest = take<std::uint64_t>();
         entry.digest = static_cast<std::uint32_t>(digest);
@@ -283,8 +295,9 @@ class MessageReader {
     while (is_good() && queries.all.size() < count) {
       const auto head = take<QueryHead>();
       const std::chrono::milliseconds within(head.within_ms);
-      require(head.form <= Form::kSchema && head.kind <= Queries::Kind::kRepeatingWatch &&
-                  (!has_tag(head.kind) || head.form != Form::kSchema),
+      const auto kind = static_cast<Queries::Kind>(head.kind & ~kHasResidueNote);
+      require(head.form <= Form::kSchema && kind <= Queries::Kind::kRepeatingWatch &&
+                  (!has_tag(kind) || head.form != Form::kSchema),
               "a query has an unknown form");
       require(head.size <= kQuestionBytesMax, "a question is too large");
       require((head.form == Form::kAtLeast || head.at_least.value == 0) &&
@@ -293,7 +306,9 @@ class MessageReader {
       std::optional<Freshness> wanted;
       if (head.form == Form::kLatest) wanted = Latest{within};
       if (head.form == Form::kAtLeast) wanted = AtLeast{head.at_least, within};
-      Queries::One one{head.number, wanted, take_padded(head.size), head.kind};
+      const ResidueNote residue = take_note(head.kind);
+      Queries::One one{head.number, wanted, take_padded(head.size), kind};
+      one.residue = residue;
       if (one.kind == Queries::Kind::kCall)
         one.caller = as_text(take_padded(take<std::uint64_t>()));
       if (has_tag(one.kind)) one.tag = take<std::uint64_t>();
@@ -350,6 +365,12 @@ class MessageReader {
     rest_ = rest_.subspan(padded.size());
     return padded.first(size);
   }
+  ResidueNote take_note(std::uint32_t flags) {
+    if ((flags & kHasResidueNote) == 0) return ResidueNote::kNone;
+    const auto note = take<ResidueNote>();
+    require(note != ResidueNote::kNone, "a note of residue is empty");
+    return note;
+  }
   std::string take_text() { return std::string(as_text(take_padded(take<std::uint64_t>()))); }
   // Unknown error codes are accepted, because a newer replica may have more codes than this
   // program.
@@ -379,7 +400,8 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
     head.number = answers->repeats;
   }
   if (const auto* directory = std::get_if<Directory>(&message))
-    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0);
+    head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0) |
+                  (directory->takes_residue_notes ? kOfResidueNotes : 0);
   if (kind == Kind::kHello || kind == Kind::kQueryHello)
     head.number |= kGreetingMark | kGreetingKnowsSkips;
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
@@ -466,6 +488,7 @@ Result<Message> decode_with_head(const StreamMessage& received) {
   if (auto* directory = message ? std::get_if<Directory>(&*message) : nullptr) {
     if ((head.number & kOffers) != kOffers) return fail(peer_is_too_old("the replica"));
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
+    directory->takes_residue_notes = (head.number & kOfResidueNotes) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =

@@ -16,6 +16,7 @@
 
 #include "base/call_load.h"
 #include "journal/wire/stream_channel.h"
+#include "library/records/residue_note.h"
 #include "varve/engine.h"
 #include "varve/query.h"
 
@@ -56,6 +57,7 @@ struct Entry {
   Bytes bytes;  // empty unless the form is kWhole
   std::string_view submitter{};
   std::uint32_t digest = 0;  // the RequestDigest of one that is left out
+  ResidueNote residue{};     // only for a replica that takes such notes
 };
 
 struct Batch {
@@ -118,6 +120,7 @@ struct Queries {
     Kind kind = Kind::kQuery;
     std::uint64_t tag = 0;      // of a watch: see SeenAnswer
     std::string_view caller{};  // of a call that a replica passes on
+    ResidueNote residue{};      // only for a replica that takes such notes
   };
   std::vector<One> all;  // at most kQueryWindow
 };
@@ -156,6 +159,8 @@ struct Directory {
   bool serves_both = false;
   // The replica passes calls on to the leader. The flag travels in the StreamHead.
   bool passes_calls = false;
+  // Varve 0.9.0 does not take a ResidueNote. This flag travels in the StreamHead too.
+  bool takes_residue_notes = false;
   bool operator==(const Directory&) const = default;
 };
 

@@ -240,6 +240,9 @@ std::vector<std::string> submit_seeds() {
           {QueryHello{}, Queries{{{1, Latest{}, as_bytes("a"), Queries::Kind::kWatch, 7},
                                   {2, Latest{}, as_bytes("b"), Queries::Kind::kCall, 0, "ann"},
                                   {1, std::nullopt, {}, Queries::Kind::kUnwatch}}}}),
+      connection_of({hello,
+                     Batch{reign, 1, {{.id = entry(1, {}, 0, "").id, .residue = ResidueNote{5}}}},
+                     Queries{{{.number = 1, .wanted = Latest{}, .residue = ResidueNote{5}}}}}),
       connection_of({Refusal{Error(ErrorCode::kPermission, "no")}})};
 }
 

@@ -1,4 +1,4 @@
-// A Client that is newer than its leader, and one of very many in its process.
+// A Client that is newer or older than its leader, and one of very many in its process.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <pthread.h>
@@ -12,15 +12,18 @@
 #include "base/start_thread.h"
 #include "library/replica/query_threads.h"
 #include "tests/library/jobs.h"
+#include "tests/library/unchecked.h"
+#include "varve/calls.h"
 #include "varve/client.h"
 #include "varve/replica.h"
+#include "varve/watch.h"
 
 namespace varve {
 namespace {
 
 struct LeaderOfFirstJobs {
   explicit LeaderOfFirstJobs(const std::string& journal)
-      : replica(Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, state.machine())
+      : replica(Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, unchecked(state))
                     .value()) {
     replica->lead().value();
   }
@@ -56,6 +59,51 @@ TEST(NewerClient, U18_an_older_leader_refuses_a_new_field_of_a_union) {
   const Result<Committed> refused = client->submit(newer, Within{std::chrono::minutes(1)});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kRefused);
+}
+
+// Each kind of request gets the code 1.
+template <typename Change>
+struct TakesAll final : RecordState<Change, Change> {
+  Reply apply(TxId /*txid*/, typename Change::Reader /*change*/) override { return {.code = 1}; }
+  Reply query(const StateView& /*view*/, typename Change::Reader /*question*/) const override {
+    return {.code = 1};
+  }
+  Calls<Change> calls{*this, [](Call& /*call*/, typename Change::Reader /*message*/) {
+                        return Result<Reply>(Reply{.code = 1});
+                      }};
+};
+
+// The outcomes of a transaction, a query, a call and a watch, each with a switched union.
+template <typename Change>
+std::vector<std::string> outcomes_of_residue(const std::string& journal) {
+  TakesAll<Change> state;
+  const auto replica =
+      Replica::start({.journal = journal}, {.listen = "127.0.0.1:0"}, state).value();
+  replica->lead().value();
+  const auto client =
+      Client::open({.replicas = {fmt::format("127.0.0.1:{}", replica->port())}}).value();
+  const auto text_of = [](const auto& result) {
+    return std::string(result ? "ok" : to_string(result.error().code()));
+  };
+  const std::string message = job_with_residue();
+  return {text_of(client->submit(as_bytes(message))), text_of(client->query(as_bytes(message))),
+          text_of(client->call_leader(as_bytes(message))),
+          text_of(wait_for_change(*client, as_bytes(message), Answer(), std::chrono::minutes(1)))};
+}
+
+TEST(ClientWithResidue, U18_each_request_passes_at_a_replica_of_the_same_schema) {
+  EXPECT_EQ(outcomes_of_residue<jobs::FirstChange>("memory:same_schema"),
+            std::vector<std::string>(4, "ok"));
+}
+
+TEST(ClientWithResidue, U18_each_request_passes_where_the_schemas_agree_about_the_union) {
+  EXPECT_EQ(outcomes_of_residue<jobs::ChangeWithOtherDefault>("memory:other_schema"),
+            std::vector<std::string>(4, "ok"));
+}
+
+TEST(ClientWithResidue, U18_each_request_is_refused_where_a_newer_schema_has_a_field) {
+  EXPECT_EQ(outcomes_of_residue<jobs::ChangeWithRetries>("memory:newer_schema"),
+            std::vector<std::string>(4, "refused"));
 }
 
 // While it exists, the system refuses each new thread, because no stack of this size fits.

@@ -85,6 +85,15 @@ inline std::string queued_job() {
 inline std::string finished_job() {
   return make_message<jobs::FirstChange>([](auto root) { root.initChange().setFinish(1); });
 }
+// Job 1 with the exit code 1. Its builder has switched the union.
+inline std::string job_with_residue() {
+  return make_message<jobs::FirstChange>([](auto root) {
+    auto job = root.initChange().initPut();
+    job.setId(1);
+    job.getState().initQueued().setSince(UINT64_MAX);
+    job.getState().initDone().setExit(1);
+  });
+}
 
 // How a build of PlainSum differs from the first one.
 struct PlainRules {

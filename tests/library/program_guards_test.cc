@@ -92,16 +92,7 @@ std::string job_with_retries(bool was_queued = false) {
   });
 }
 
-std::string job_with_residue() {
-  return make_message<jobs::FirstChange>([](auto root) {
-    auto job = root.initChange().initPut();
-    job.setId(1);
-    job.getState().initQueued().setSince(UINT64_MAX);
-    job.getState().initDone().setExit(1);
-  });
-}
-
-TEST_P(GuardedStart, R100_the_copy_of_an_older_client_keeps_a_new_field) {
+TEST_P(GuardedStart, R100_the_copy_of_an_older_client_never_loses_a_new_field) {
   restart(kBuildOf<JobsWithRetries>);
   const std::string stored = job_with_retries();
   MessageView view(as_bytes(stored));
@@ -109,11 +100,12 @@ TEST_P(GuardedStart, R100_the_copy_of_an_older_client_keeps_a_new_field) {
   EXPECT_EQ(std::string(MessageBytes(read)), stored);
   FirstJobs cache;
   cache.all.put(read.getChange().getPut());
-  commit(a(), make_message<jobs::FirstChange>([&](auto root) {
-           root.initChange().setPut(*cache.all.begin());
-           root.getChange().getPut().getState().getDone().setExit(2);
-         }));
-  expect_balances(3002);
+  const std::string copy = make_message<jobs::FirstChange>([&](auto root) {
+    root.initChange().setPut(*cache.all.begin());
+    root.getChange().getPut().getState().getDone().setExit(2);
+  });
+  EXPECT_THAT(text_of_error(a().submit(copy)), HasSubstr("a record of a newer schema"));
+  expect_balances(0);
 }
 
 TEST_P(GuardedStart, R100_so_does_a_copy_in_apply_that_no_schema_has_checked) {
@@ -126,10 +118,22 @@ TEST_P(GuardedStart, R100_so_does_a_copy_in_apply_that_no_schema_has_checked) {
   EXPECT_EQ(a().submit(job_with_retries()).value().reply.data, job_with_retries());
 }
 
-TEST_P(GuardedStart, R100_the_leader_refuses_residue_because_it_may_be_a_newer_field) {
+TEST_P(GuardedStart, R100_the_leader_refuses_residue_without_a_note_because_it_may_be_a_field) {
   restart(kBuildOf<FirstJobs>);
-  EXPECT_THAT(text_of_error(a().submit(job_with_residue())), HasSubstr("build that struct anew"));
   EXPECT_THAT(text_of_error(a().submit(job_with_retries())), HasSubstr("newer schema"));
+  expect_balances(0);
+}
+
+TEST_P(GuardedStart, U18_the_log_gets_no_residue_of_a_switched_union) {
+  restart(kBuildOf<FirstJobs>);
+  commit(a(), job_with_residue());
+  restart(kBuildOf<JobsWithRetries>);
+  expect_balances(1);
+}
+
+TEST_P(GuardedStart, U18_the_residue_of_an_older_client_never_becomes_a_new_field) {
+  restart(kBuildOf<JobsWithRetries>);
+  EXPECT_THAT(text_of_error(a().submit(job_with_residue())), HasSubstr("build that struct anew"));
   expect_balances(0);
 }
 
@@ -137,7 +141,7 @@ TEST_P(GuardedUpgrade, R81_residue_hides_no_field_that_is_not_in_force) {
   start_all(kBuildOf<FirstJobs>);
   run_job(a());
   restart(kBuildOf<JobsWithRetries>);
-  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("newer schema"));
+  EXPECT_THAT(text_of_error(a().submit(job_with_retries(true))), HasSubstr("not finished"));
   expect_balances(1);
 }
 
@@ -206,7 +210,7 @@ class CarelessJobs final : public FirstJobs {
 TEST_P(GuardedStart, R81_no_override_turns_off_a_check) {
   restart(kBuildOf<CarelessJobs>);
   for (const std::string& bytes :
-       {std::string("this is no Change......."), std::string(), job_with_residue()})
+       {std::string("this is no Change......."), std::string(), job_with_retries()})
     EXPECT_THAT(text_of_error(a().submit(bytes)), HasSubstr("submitting a transaction"));
   run_job(a());
   ASSERT_TRUE(a().checkpoint());

@@ -15,6 +15,7 @@
 
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/hand_end.h"
+#include "tests/library/jobs.h"
 #include "tests/library/sim_submitters.h"
 
 namespace varve {
@@ -118,6 +119,7 @@ class SubmissionRules : public ::testing::Test {
   }
 
   SimCluster cluster_{1, 3, 4};
+  std::array<FirstJobs, 2> jobs_;  // for a test whose servers need a schema
   std::function<void(std::size_t, SimServer&)> adapt_;
   std::array<std::unique_ptr<SimServer>, 2> servers_;
   std::unique_ptr<SimClient> client_;
@@ -159,6 +161,29 @@ TEST_F(SubmissionRules, U3_a_transaction_in_doubt_does_not_go_back_to_an_older_r
   EXPECT_FALSE(older->next<Batch>());
   older->send(Standing{{1, 1}, {}, Epoch{3}, TxId{9}, 1000});
   EXPECT_TRUE(older->next<Batch>());
+}
+
+TEST_F(SubmissionRules, U18_a_note_passes_a_standby_and_a_repeat_gets_its_first_answer) {
+  adapt_ = [this](std::size_t number, SimServer& server) {
+    server.program = &jobs_.at(number - 1).machine();
+  };
+  start();
+  const SubmissionId id{{kByHand, {}}, 1};
+  server(2).submit_as(id, job_with_residue());
+  wait_for(server(2), 1);
+  client_->submit_as(id, job_with_residue());
+  wait_for(*client_, 1);
+  ASSERT_THAT(outcomes(server(2)), ElementsAre("0"));
+  ASSERT_THAT(outcomes(*client_), ElementsAre("0"));
+  EXPECT_EQ(client_->results[0]->txid, server(2).results[0]->txid);
+}
+
+TEST_F(SubmissionRules, U18_a_leader_of_the_old_release_gets_the_same_bytes_and_no_note) {
+  const auto old = hand_replica("rm1", Epoch{1});
+  client_->submit(job_with_residue());
+  const submit_wire::Entry entry = old->next<Batch>().value().entries.at(0);
+  EXPECT_EQ(as_text(entry.bytes), job_with_residue());
+  EXPECT_EQ(entry.residue, ResidueNote::kNone);
 }
 
 TEST_F(SubmissionRules, U4_a_late_batch_of_an_earlier_round_has_no_effect) {

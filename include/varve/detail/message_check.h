@@ -22,6 +22,8 @@ class MessageCheck {
   Result<void> operator()(Bytes bytes, UnknownFields unknown) const;
   // Empty: the canonical message stays as it is.
   kj::Array<capnp::word> without_residue(Bytes message, bool has_new_root) const;
+  // For a new message: see library/records/residue_note.h.
+  void note_residue(Bytes message) const;
   capnp::StructSchema type() const { return type_; }
 
  private:
