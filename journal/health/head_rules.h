@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -46,14 +47,14 @@ class HeadRules {
     const std::string name = lower_case(line.substr(0, line.find(':')));
     const std::string_view value = trimmed(line.substr(name.size() + 1));
     if (value.empty()) empty_fields_.push_back(name);
-    if (name == "host" &&
-        (std::exchange(has_host_, true) || !has_only(value, "-._~%!$&'()*+,;=:[]")))
+    if (!names_.insert(name).second) doubled_fields_.insert(name);
+    if (name == "host" && (has_twice(name) || !has_only(value, "-._~%!$&'()*+,;=:[]")))
       return "Host: expected one host";
     if (name == "content-length" &&
-        (value.empty() || value.find_first_not_of("0123456789") != value.npos))
+        (has_twice(name) || value.empty() || value.find_first_not_of("0123456789") != value.npos))
       return "Content-Length: expected one number";
     if (name == "transfer-encoding" &&
-        (std::exchange(has_coding_, true) || is_old_ || lower_case(value) != "chunked"))
+        (has_twice(name) || is_old_ || lower_case(value) != "chunked"))
       return "Transfer-Encoding: expected chunked, once, and HTTP/1.1";
     return std::nullopt;
   }
@@ -61,6 +62,10 @@ class HeadRules {
   // KJ's parser drops a header without a value.
   bool has_empty_field(std::string_view name) const {
     return !empty_fields_.empty() && std::ranges::count(empty_fields_, lower_case(name)) > 0;
+  }
+  // KJ's parser joins the values of such a header with a comma.
+  bool has_twice(std::string_view name) const {
+    return !doubled_fields_.empty() && doubled_fields_.contains(lower_case(name));
   }
 
  private:
@@ -100,8 +105,8 @@ class HeadRules {
 
   bool has_begun_ = false;
   bool is_old_ = false;
-  bool has_host_ = false;
-  bool has_coding_ = false;
+  std::set<std::string> names_;
+  std::set<std::string> doubled_fields_;
   std::vector<std::string> empty_fields_;
 };
 

@@ -77,6 +77,10 @@ kj::Promise<HttpPages::Answer> HttpPages::answer(std::string path, std::string q
     const std::string why = sources_.why_restart ? sources_.why_restart() : "";
     return why.empty() ? Answer{.body = lines({})} : Answer{.code = 503, .body = lines({why})};
   }
+  // Without its parameter the page would call each replica the active one.
+  const bool names_one = query.starts_with(kReplica) && query != kReplica && !query.contains('&');
+  if (path == "/active" && !query.empty() && !names_one)
+    return Answer{.code = 400, .body = "expected no parameter, or replica=NAME once\n"};
   Page page = find_page(path, query);
   if (page) return ask_node(std::move(page));
   return Answer{

@@ -82,6 +82,14 @@ void take_target(std::string_view target, HttpHead& head) {
   head.path = target;
 }
 
+// A proxy or a client's library may have joined a doubled header into one line (RFC 9110, 5.3).
+bool is_joined_repeat(std::string_view value) {
+  constexpr std::string_view kJoint = ", ";
+  const std::size_t joint = value.find(kJoint);
+  return joint != std::string_view::npos &&
+         value.substr(0, joint) == value.substr(value.rfind(kJoint) + kJoint.size());
+}
+
 // `text` ends with the line end of the last header. KJ writes into it.
 Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   static const auto& names = *new HttpHeaderNames();  // a Service may outlive main()
@@ -112,6 +120,13 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.idempotency_key = guard(names.key);
   head.journal = guard(names.journal);
   head.lineage = guard(names.lineage);
+  for (const kj::HttpHeaderId id : {names.client, names.number, names.since, names.key,
+                                    names.journal, names.lineage, names.heartbeats})
+    if (rules.has_twice(view(id.toString()))) head.doubled = view(id.toString());
+  // The other headers are numbers, and a joined one is malformed.
+  if (head.client && is_joined_repeat(*head.client)) head.doubled = view(names.client.toString());
+  if (head.idempotency_key && is_joined_repeat(*head.idempotency_key))
+    head.doubled = view(names.key.toString());
   head.has_origin = field(names.origin).has_value();
   head.is_compressed = field(names.encoding).value_or("identity") != "identity";
   head.awaits_continue = !is_old && field(names.expect);

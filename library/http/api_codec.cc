@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -152,6 +153,20 @@ ApiResponse api_error(const Error& error, unsigned status, bool is_in_doubt) {
   return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
 }
 
+// A key is always its client's number 1, so kOutOfOrder cannot mean a gap. A body that this replica
+// cannot read has no digest, and gets the first answer from the leader. Only a replica of another
+// schema can have taken that same body.
+std::optional<ApiResponse> refusal_of_reused_key(const ApiRequest& request,
+                                                 const Result<ApiAnswer>& result) {
+  if (!request.id || !is_key(*request.id)) return std::nullopt;
+  if (!result && result.error().code() == ErrorCode::kOutOfOrder)
+    return api_error(result.error(), 422);
+  if (!request.unfit || (!result && !has_used_number(result.error()))) return std::nullopt;
+  const Error unreadable = request.unfit->within(
+      "not applied: its key belongs to an earlier request, and this body cannot be read");
+  return api_error(unreadable.with_code(ErrorCode::kOutOfOrder), 422, true);
+}
+
 std::string ApiJournal::headers() const {
   return fmt::format("Varve-Journal: {}\r\nVarve-Lineage: {}\r\n", to_hex(namespace_id), lineage);
 }
@@ -190,11 +205,14 @@ Result<ApiCodec> ApiCodec::of(const std::array<SchemaInfo, 3>& schemas) {
 Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
   ApiRequest request;
   request.peer = input.peer;
+  std::vector<std::string_view> names;
   for (std::string_view rest = input.parameters; !rest.empty();) {
     const std::string_view pair = rest.substr(0, rest.find('&'));
     rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
     const std::string_view name = pair.substr(0, pair.find('='));
     if (input.route != ApiRoute::kQuery) return bad_field(name, "no parameter on this route");
+    if (std::ranges::count(names, name) > 0) return bad_field(name, "this parameter only once");
+    names.push_back(name);
     TRY(take_parameter(name, pair.substr(std::min(pair.size(), name.size() + 1)), request));
   }
   // A repeated write does not run twice, so a writer may leave a slow replica at once.

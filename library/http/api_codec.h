@@ -82,6 +82,11 @@ using ApiResponse = HttpResponse;
 // have taken effect, whatever the error is.
 ApiResponse api_error(const Error& error, unsigned status = 0, bool is_in_doubt = false);
 
+// The 422 for a request whose Idempotency-Key belongs to another body, as the IETF's draft has it.
+// nullopt: the request has no key, or `result` says something else.
+std::optional<ApiResponse> refusal_of_reused_key(const ApiRequest& request,
+                                                 const Result<ApiAnswer>& result);
+
 // The journal from which a replica answers.
 struct ApiJournal {
   Uuid namespace_id;

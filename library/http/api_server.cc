@@ -275,6 +275,10 @@ class ApiServer::OnThread final : public IoPort::Part {
     // A browser names the page in each POST, and would show the operator's certificate for it.
     if (head.has_origin)
       return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
+    if (head.doubled)
+      return unread_request(
+          {ErrorCode::kInvalidArgument, *head.doubled + ": expected this header only once"},
+          is_numbered);
     if (head.is_compressed)
       return api_error(
           {ErrorCode::kInvalidArgument, "Content-Encoding: send the body uncompressed"});
@@ -360,6 +364,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     return running.then([this, &peer, &stream, route,
                          &request](Result<ApiAnswer>&& result) -> kj::Promise<ApiResponse> {
       if (!result) result = fail(peer.shown(result.error()));
+      if (auto reused = refusal_of_reused_key(request, result)) return *std::move(reused);
       if (!result || !result->large)
         return codec().encode(route, std::move(result), request.id.has_value());
       if (result->large->answer.reply.data.size() <= kApiInlineBytesMax)

@@ -116,7 +116,8 @@ class OpenApiWriter {
                 [&] { integer(1, kExactMax); });
       parameter("Varve-Since", "header", "A Varve-Applied from before this write's first attempt.",
                 [&] { text("^([0-9]{1,15}|now)$"); });
-      parameter("Idempotency-Key", "header", "Instead of a number: a random name of this write.",
+      parameter("Idempotency-Key", "header",
+                "Instead of a number: a random name of this write. With another body it gets 422.",
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiKeyBytesMax)); });
     } else if (which == ApiRoute::kQuery) {
       parameter("at_least", "query", "A state with this txid is new enough.",

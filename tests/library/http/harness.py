@@ -129,12 +129,12 @@ class ClusterTest(unittest.TestCase):
         self.assertEqual(response.status, 200, response)
         return response
 
-    def refused(self, response, status, text):
+    def refused(self, response, status, text, is_in_doubt=False):
         self.assertEqual(response.status, status, response)
         self.assertEqual(response.headers["Content-Type"], "application/json")
         self.assertIn(text, response["text"])
         self.assertTrue(response["error"])
-        self.assertIs(response["may_have_taken_effect"], status == 410)
+        self.assertIs(response["may_have_taken_effect"], is_in_doubt or status == 410)
 
 
 def main(cases):

@@ -140,7 +140,10 @@ class WithSchema(ClusterTest):
             first = self.ok(self.link().ask("submit", job(), key))
             for link in (self.link(host=host) for host in HOSTS):
                 self.assertEqual(self.ok(link.ask("submit", job(), key)).body, first.body)
-                self.refused(link.ask("submit", job(cores=7), key), 409, "another request")
+                self.refused(link.ask("submit", job(cores=7), key), 422, "another request")
+                self.refused(link.ask("submit", job(coers=7), key), 422, "coers", True)
+                respelt = b'{ "submit": {"cores": 1000, "user": "\\u0061nn", "memoryMib": 0} }'
+                self.assertEqual(self.ok(link.ask("submit", respelt, key)).body, first.body)
             self.ok(self.link("bob").ask("submit", job("bob"), key))
             self.refused(self.link().ask("submit", job(), key + "k" * 255), 400, "Idempotency-Key")
 
@@ -155,6 +158,22 @@ class WithSchema(ClusterTest):
             for since in ("", "-1", "then", 2**64 - 1):
                 lines = (f"Varve-Since: {since}", *numbered(uuid.uuid4(), 1))
                 self.refused(self.link().ask("submit", job(), *lines), 400, "Varve-Since")
+
+    def test_a_doubled_header_or_parameter_is_refused(self):
+        key, link = uuid.uuid4(), self.link()
+        with self.new_jobs(0):
+            for line in (f"Idempotency-Key: {key}", *numbered(key, 1), "Varve-Since: 1",
+                         "Varve-Lineage: 0", "Varve-Journal: 0", "Varve-Heartbeats: 10,1"):
+                name = line.partition(":")[0]
+                may_be_retry = name in ("Idempotency-Key", "Varve-Number")
+                for again in line, line.lower(), f"{name}: other", f"{name}:":
+                    self.refused(link.ask("submit", job(), line, again), 400,
+                                 f"{name}: expected this header only once", may_be_retry)
+            joined = link.ask("submit", job(), f"Idempotency-Key: {key}, {key}")
+            self.refused(joined, 400, "only once", True)
+        self.refused(link.ask("query?at_least=1&at_least=2", NO_JOB), 400, "at_least: expected")
+        lengths = head("call", "Content-Length: 2", "Content-Length: 3")
+        self.refused(self.link().write(lengths + b"{} ").receive(), 400, "Content-Length")
 
     def test_each_certificate_has_its_own_numbers(self):
         with self.new_jobs(2):
@@ -612,6 +631,25 @@ class WithoutSchema(ClusterTest):
         self.ok(self.link().ask("submit", b"second", *numbered(client, 2)))
         self.assertEqual(self.link().ask("query", b"").body, b"second")
 
+    def test_a_standby_that_stands_still_says_why_and_passes_no_write_on(self):
+        leader = self.cluster.leader()
+        standby, other = sorted(HOSTS[:2], key=lambda host: host == leader)
+
+        def ask(host, route, body):
+            with (link := self.link(host=host)).socket:
+                return link.ask(route, body)
+
+        (broken := self.cluster.file_of(standby).with_name("broken")).touch()
+        try:
+            self.ok(ask(other, "submit", b"before"))
+            eventually(lambda: "it is broken" in (self.home / f"{standby}.log").read_text())
+            eventually(lambda: "Varve-Applied" not in ask(standby, "nowhere", b"").headers)
+            self.refused(ask(standby, "submit", b"refused"), 503, "applies no transactions")
+            self.assertEqual(ask(other, "query", b"").body, b"before")
+        finally:
+            broken.unlink()
+            eventually(lambda: ask(standby, "submit", b"after").status == 200)
+
     def test_a_replica_that_the_leader_refuses_does_not_blame_its_client(self):
         leader = self.cluster.leader()
         standby, file = next(host for host in HOSTS if host != leader), self.cluster.file_of(leader)
@@ -704,6 +742,34 @@ class TwoUsers(ClusterTest):
         change(3, standby)
         change(4, leader)
         self.assertEqual(printed(), ["bob:1", "bob:2", "bob:3", "bob:4"])
+
+
+class ReusedKey(ClusterTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.prepare(VARVE, MANAGER, ["ann"])
+        cls.cluster.begin()
+
+    def test_another_body_gets_422_after_a_failover_and_after_a_start_from_an_image(self):
+        key = f"Idempotency-Key: {uuid.uuid4()}"
+        first = self.ok(self.link().ask("submit", job(), key))
+
+        def check_each_host():
+            self.cluster.leader()
+            for link in (self.link(host=host) for host in HOSTS):
+                other = link.ask("submit", job(cores=7), key)
+                self.refused(other, 422, "another request")
+                self.assertEqual(other["error"], "out_of_order")
+                self.assertEqual(self.ok(link.ask("submit", job(), key)).body, first.body)
+
+        leader = self.cluster.leader()
+        self.cluster.kill(leader)
+        self.cluster.start(leader)
+        check_each_host()
+        self.cluster.varve("ha", "checkpoint")
+        self.stop(*HOSTS)
+        self.cluster.start(*HOSTS)
+        check_each_host()
 
 
 class RecipeOfTheManual(unittest.TestCase):

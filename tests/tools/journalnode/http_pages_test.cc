@@ -73,6 +73,8 @@ TEST_F(HttpPagesTest, tell_load_balancers_which_replica_leads) {
   EXPECT_THAT(active.body, HasSubstr("; b can take over\n"));
   EXPECT_EQ(ask("/active?replica=a").code, 200u);
   EXPECT_EQ(ask("/active?replica=b").code, 503u);
+  for (const char* path : {"/active?replca=b", "/active?replica=", "/active?replica=a&replica=b"})
+    EXPECT_EQ(ask(path).code, 400u) << path;
   node_.journals[0].replicas[1].name = "b\n\x1b[2J";
   EXPECT_THAT(ask("/active").body, HasSubstr("; b\\n\\u001b[2J can take over\n"));
   node_.journals[0].replicas[0].role = kStandby;
