@@ -66,7 +66,9 @@ Task<Result<BackupEntries>> PurgeGate::read_entries() {
   if (!entries || replicas_target_.empty()) co_return entries;
   auto own = std::ranges::find(*entries, kReplicasBackup, &BackupEntry::key);
   if (own == entries->end()) own = entries->emplace(entries->end());
-  if (own->target != replicas_target_ || own->is_forgotten)
+  // A corrupt entry stays as it is, because it may have known a backup (B5).
+  const bool is_corrupt = !own->key.empty() && own->target.empty();
+  if ((own->target != replicas_target_ && !is_corrupt) || own->is_forgotten)
     *own = {
         .key = std::string(kReplicasBackup), .version = own->version, .target = replicas_target_};
   co_return entries;

@@ -27,7 +27,8 @@ Task<Result<void>> hand_over_backups(Seams seams, JournalUrl from, JournalUrl to
                                      TransferOptions options, WorkWatcher& watcher);
 
 // No purge and no removal waits for the backup in `target` any more. A process that still runs
-// that backup registers it again. Errors: kNotFound: the journal has no such backup.
+// that backup registers it again, and may begin it anew (B5).
+// Errors: kNotFound: the journal has no such backup.
 Task<Result<void>> forget_backup(Seams seams, JournalUrl url, std::string target);
 
 }  // namespace varve

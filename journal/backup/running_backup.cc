@@ -1,5 +1,7 @@
 #include "journal/backup/running_backup.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -24,8 +26,23 @@ void record_progress(BackupEntry& entry, Uuid backup_id, TxId txid) {
   // A backup that needs the log again has not answered the request.
   if (txid >= entry.txid && txid != TxId()) entry.request = BackupEntry::Request::kNone;
   if (entry.request == BackupEntry::Request::kNone) entry.is_copying = false;
-  entry.backup_id = backup_id;
+  if (txid != TxId()) entry.backup_id = backup_id;
   entry.txid = txid;
+}
+
+bool is_denial(const Error& error) {
+  return error.code() == ErrorCode::kPermission || error.code() == ErrorCode::kReadOnly;
+}
+
+// `order` lets the backup begin anew.
+Error unknown_target(const BackupEntry& target, Uuid found, const std::string& order) {
+  return {ErrorCode::kExists,
+          fmt::format("{} {}: mount its volume, or put the backup back; to continue without that "
+                      "backup, {}",
+                      target_of(target),
+                      found.is_nil() ? "has had a backup, and is empty"
+                                     : "has had another backup than it has now",
+                      order)};
 }
 
 // Another process may add to the backup, or trim it, between two steps of a round, so a round gets
@@ -52,9 +69,12 @@ bool add_hosts(JournalUrl& url, const std::vector<std::string>& hosts) {
 
 }  // namespace
 
-// The progress of an earlier process counts only if that process had the same target.
+// The progress of an earlier process counts only if that process had the same target. A corrupt
+// entry stays until this process has progress, because it may have known a backup (B5).
 BackupEntry BackupRegistration::as_own(const std::optional<BackupEntry>& found) const {
-  if (found && !found->is_forgotten && found->target == blank_.target) return *found;
+  if (found && !found->is_forgotten &&
+      (found->target == blank_.target || (found->target.empty() && blank_.txid == TxId())))
+    return *found;
   BackupEntry entry = blank_;
   entry.version = found ? found->version : 0;
   return entry;
@@ -64,6 +84,7 @@ Task<Result<BackupEntry::Request>> BackupRegistration::renew(bool is_copying) {
   const Turns::Turn turn = co_await turns_.take();
   owns_entry_ = true;
   CO_ASSIGN_OR_RETURN(const std::optional<BackupEntry> found, co_await registry_->find(blank_.key));
+  if (found && found->is_forgotten) drop_last_report();  // or this process would undo the order
   BackupEntry entry = as_own(found);
   // The last report has failed, or another write has undone it.
   if (entry.txid < blank_.txid) record_progress(entry, blank_.backup_id, blank_.txid);
@@ -91,7 +112,7 @@ bool BackupRegistration::is_of_this_backup(const BackupEntry& entry) const {
 
 Task<Result<void>> BackupRegistration::report(Uuid backup_id, TxId txid) {
   const Turns::Turn turn = co_await turns_.take();
-  blank_.backup_id = backup_id;
+  blank_.backup_id = txid == TxId() ? Uuid() : backup_id;
   blank_.txid = txid;
   CO_ASSIGN_OR_RETURN(const BackupEntries entries, co_await registry_->all());
   // The own entry comes first, because it takes over from the entries that are forgotten below.
@@ -112,6 +133,27 @@ Task<Result<void>> BackupRegistration::report(Uuid backup_id, TxId txid) {
     if (entry != found) CO_TRY(co_await registry_->update(entry));
   }
   co_return ok();
+}
+
+void BackupRegistration::drop_last_report() {
+  blank_.backup_id = Uuid();
+  blank_.txid = TxId();
+}
+
+// The entries of all machines count, because a container has a new host name at each start.
+Task<Result<BackupRegistration::Known>> BackupRegistration::look_up(bool registers) {
+  const Turns::Turn turn = co_await turns_.take();
+  CO_ASSIGN_OR_RETURN(const BackupEntries entries, co_await registry_->all());
+  Known known;
+  for (const BackupEntry& entry : entries) {
+    const bool is_of_target = entry.target == blank_.target;
+    const bool is_own =
+        registers && entry.key == blank_.key && (is_of_target || entry.target.empty());
+    if (is_own) known.own = entry;
+    if (!entry.is_forgotten && (is_of_target ? !entry.backup_id.is_nil() : is_own))
+      known.some = entry;
+  }
+  co_return known;
 }
 
 Status::Backup BackupState::at(std::chrono::nanoseconds since_boot) const {
@@ -191,8 +233,7 @@ void RunningBackup::note_registration(const Result<void>& done) {
   unregistered_.clear();
   if (done) registering_.clear();
   if (done) return;
-  const ErrorCode code = done.error().code();
-  const bool is_denied = code == ErrorCode::kPermission || code == ErrorCode::kReadOnly;
+  const bool is_denied = is_denial(done.error());
   const Error error = done.error().within("the journal's purges may not wait for this backup");
   if (is_denied) unregistered_ = error.text();
   if (registering_.note(error))
@@ -206,6 +247,7 @@ void RunningBackup::set_running(bool running) {
   state_.complete_at = seams_.clock.since_boot();
   source_ = nullptr;
   backup_.forget();
+  if (registration_.get() != nullptr) registration_->drop_last_report();
   tell();
 }
 
@@ -263,13 +305,10 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
                              [this] { return members_; }),
         blank_entry(plan_));
   if (lasts_) co_await register_with_journal();
-  CO_TRY(co_await backup_.open(*source_));
+  const StoredBackup::Admit admit = [this](Uuid found) { return admit_target(found); };
+  CO_TRY(co_await backup_.open(*source_, admit));
   // A command with a wrong target has ended by now, and has left no entry.
   if (!lasts_ && plan_.follows) co_await register_with_journal();
-  if (backup_.take_begun_anew()) {
-    state_.status.txid = TxId();
-    co_await report_progress(TxId());
-  }
   UnheardWork unheard;
   BackupRound round(seams_, *source_, {journal_, plan_.images}, backup_,
                     plan_.watcher != nullptr ? *plan_.watcher : unheard);
@@ -302,6 +341,34 @@ Task<Result<void>> RunningBackup::copy_and_tidy() {
   // space in a full backup (B6).
   CO_TRY(co_await backup_.remove_old());
   co_return copied;
+}
+
+// A backup is like a journal: only an order makes it anew (B5).
+Task<Result<void>> RunningBackup::admit_target(Uuid found) {
+  const bool registers = lasts_ || plan_.follows;
+  const bool has_changed = !backup_.id().is_nil() && found != backup_.id();
+  if (has_changed) state_.status.txid = TxId();
+  const Result<BackupRegistration::Known> read = co_await registration_->look_up(registers);
+  // A run by hand must also work on what is left of a journal, and a reader may lack the right.
+  if (!read && found.is_nil() && registers && !is_denial(read.error()))
+    co_return fail(read.error().within("asking the journal whether it knows this backup"));
+  const BackupRegistration::Known known = read.value_or(BackupRegistration::Known());
+  const BackupEntry blank = blank_entry(plan_);
+  const bool knows_own = known.own && !known.own->is_forgotten && !known.own->backup_id.is_nil();
+  // Two machines may have different backups under one path, so only the own entry has a say there.
+  const bool is_replaced = knows_own && known.own->backup_id != found;
+  if (is_replaced || (found.is_nil() && known.some)) {
+    // The command ends, and its entry must still get the report of this failure.
+    if (knows_own && !lasts_) co_await register_with_journal();
+    const std::string target = target_of(is_replaced ? *known.own : *known.some);
+    co_return fail(unknown_target(blank, found,
+                                  fmt::format("run `varve backup --forget JOURNAL {}`", target)));
+  }
+  // Without an entry, only this process knows the backup.
+  if (has_changed && found.is_nil() && !known.own)
+    co_return fail(unknown_target(blank, found, "start this process again"));
+  if (has_changed) registration_->drop_last_report();
+  co_return ok();
 }
 
 Task<Result<void>> RunningBackup::open_source() {

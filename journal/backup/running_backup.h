@@ -42,7 +42,18 @@ class BackupRegistration {
   Task<Result<BackupEntry::Request>> peek();
   // Records in each entry of this backup that it needs no frame up to `txid`. A backup by hand
   // owns no entry, but so completes the entry of a continuous backup in the same target.
+  // With txid 0 the entry keeps its id, because only an order ends what the journal knows (B5).
   Task<Result<void>> report(Uuid backup_id, TxId txid);
+  // Another process may have reported since, so the last report must not repair the entry.
+  void drop_last_report();
+
+  // What the journal knows of the target.
+  struct Known {
+    std::optional<BackupEntry> own;   // this process's entry, also if it is forgotten
+    std::optional<BackupEntry> some;  // an entry that says that the target has had a backup
+  };
+  // A backup by hand never registers, so it has no entry of its own.
+  Task<Result<Known>> look_up(bool registers);
 
  private:
   BackupEntry as_own(const std::optional<BackupEntry>& found) const;
@@ -81,9 +92,9 @@ class RunningBackup {
   ~RunningBackup() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
 
   // Copies new frames and the newest image, repairs lost objects, and removes old history.
-  // Errors: kExists: the target is not a backup of this journal; kRefused: the journal has moved;
-  // kDamaged: the newest state cannot be restored; kIo: also when acknowledged transactions may be
-  // missing (B14).
+  // Errors: kExists: the target is not a backup of this journal, or not the one that the journal
+  // knows (B5); kRefused: the journal has moved; kDamaged: the newest state cannot be restored;
+  // kIo: also when acknowledged transactions may be missing (B14).
   Task<Result<void>> round();
   // A round that copies only what a restore needs, and removes nothing.
   Task<Result<void>> last_round();
@@ -95,6 +106,7 @@ class RunningBackup {
 
  private:
   Task<Result<void>> copy_and_tidy();
+  Task<Result<void>> admit_target(Uuid found);
   Task<Result<void>> open_source();
   Task<bool> recall_members(bool from_backup);
   Task<void> watch_requests();

@@ -146,6 +146,24 @@ Task<Result<bool>> has_its_newest_objects(StoredLog& log) {
   co_return head && head->last.position == packed;
 }
 
+// Returns the id of the backup at `address`, or nil if an open would create a backup there.
+// nullopt: the location holds something else, and the open says what.
+Task<Result<std::optional<Uuid>>> find_backup_id(Seams seams, StoreAddress address) {
+  CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, address));
+  StoredObjects objects(seams, kj::mv(store), StoredPlace().patience);
+  CO_ASSIGN_OR_RETURN(const auto bytes, co_await objects.get(kVersionObject));
+  std::optional<Uuid> id;
+  if (bytes) {
+    const Result<StoredVersion> version = decode_stored_version(*bytes, "");
+    if (version && version->backup) id = version->store_id;
+    co_return id;
+  }
+  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await objects.list(kTailFolder));
+  CO_ASSIGN_OR_RETURN(const StoreNames segments, co_await objects.list(kSegmentsFolder));
+  if (tail.empty() && segments.empty()) id = Uuid();
+  co_return id;
+}
+
 }  // namespace
 
 Task<Result<void>> BackupRound::run() {
@@ -206,7 +224,7 @@ Task<Result<void>> BackupRound::store_image(const SourceImage& image) {
   co_return ok();
 }
 
-Task<Result<void>> StoredBackup::open(JournalSource& source) {
+Task<Result<void>> StoredBackup::open(JournalSource& source, Admit admit) {
   const CopiedHistory history = history_of(source);
   has_rule_ = false;
   if (intake_.get() != nullptr) {
@@ -217,6 +235,13 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
       damaged_ = ended_with(read, ErrorCode::kDamaged);
       co_return read;
     }
+  }
+  const Result<std::optional<Uuid>> found = co_await find_backup_id(seams_, place_.store);
+  // A corrupt VERSION takes the name, so the open creates nothing, and reports the corruption.
+  if (!found && !ended_with(found, ErrorCode::kDamaged)) co_return fail(found.error());
+  if (const std::optional<Uuid> id = found.value_or(std::nullopt)) {
+    if (!backup_id_.is_nil() && *id != backup_id_) forget();
+    CO_TRY(co_await admit(*id));
   }
   const std::string& path = place_.store.path;
   bool has_old_log = false;
@@ -234,13 +259,7 @@ Task<Result<void>> StoredBackup::open(JournalSource& source) {
   if (opened && has_old_log) CO_TRY(co_await rename_earlier_log(seams_.disk, path));
   CO_ASSIGN_OR_RETURN(intake_, kj::mv(opened));
   is_stale_ = false;
-  const Uuid before = std::exchange(backup_id_, intake_->log().version().store_id);
-  if (before.is_nil() || before == backup_id_) co_return ok();
-  has_begun_anew_ = true;
-  seams_.log(LogLevel::kWarning,
-             fmt::format("backup: {} has vanished with all its history, and begins anew; if its "
-                         "volume is not mounted, mount it",
-                         intake_->log().address()));
+  backup_id_ = intake_->log().version().store_id;
   co_return ok();
 }
 

@@ -8,6 +8,7 @@
 // Memory:  the newest objects of the tail, and the parts in flight.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -68,10 +69,15 @@ class StoredBackup {
   StoredBackup(Seams seams, JournalUrl place, BackupRetention retention)
       : seams_(seams), place_(std::move(place)), retention_(std::move(retention)) {}
 
+  // Gets the id of the backup in the location, or nil if the location is empty. Its error refuses
+  // the location before anything is written there.
+  using Admit = std::function<Task<Result<void>>(Uuid found)>;
+
   // Call before each attempt at a round. Opens the backup or catches up with it, creates a missing
   // backup, and repairs a damaged one from `source`.
-  // Errors: kExists: the location holds something other than a backup of this journal.
-  Task<Result<void>> open(JournalSource& source);
+  // Errors: kExists: the location holds something other than a backup of this journal; those of
+  // `admit`.
+  Task<Result<void>> open(JournalSource& source, Admit admit);
   // Call after each attempt at a round. Decides whether the next attempt reopens the backup.
   void end_attempt(const Result<void>& done);
   // Closes the backup, and forgets what the audits have read.
@@ -91,8 +97,6 @@ class StoredBackup {
 
   // True from the moment a loss is found until an audit passes.
   bool is_damaged() const { return damaged_; }
-  // True once after open() has found that the backup of the last round has vanished.
-  bool take_begun_anew() { return std::exchange(has_begun_anew_, false); }
   // Of the backup that was opened last; nil: none was.
   Uuid id() const { return backup_id_; }
   // Precondition: the backup is open.
@@ -130,7 +134,6 @@ class StoredBackup {
   bool damaged_ = false;
   bool reopens_ = false;   // reopen after this attempt: intake_ remembers repaired corruption
   bool is_stale_ = false;  // the next attempt reopens; until then intake_ only remembers VERSION
-  bool has_begun_anew_ = false;
   Uuid backup_id_;                // of the backup that was opened last
   kj::Own<StoredIntake> intake_;  // null: the backup is closed
 };

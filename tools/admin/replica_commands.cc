@@ -19,6 +19,7 @@
 #include "journal/lease_setting.h"
 #include "journal/wire/program_rules.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/lost_backups.h"
 #include "tools/admin/name_matching.h"
 #include "tools/admin/replica_printer.h"
 #include "tools/console/count_text.h"
@@ -105,6 +106,9 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
     print_replicas_json(console.out(), findings);
   else
     print_replicas(console.out(), findings);
+  const std::vector<WorkFinding> lost =
+      co_await find_lost_backups(console.seams(), journal, findings);
+  for (const WorkFinding& backup : lost) console.note(backup.text);
 }
 
 Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {

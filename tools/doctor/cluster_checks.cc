@@ -25,6 +25,7 @@
 #include "store/store_fitness.h"
 #include "store/store_retries.h"
 #include "tools/admin/cluster_survey.h"
+#include "tools/admin/lost_backups.h"
 #include "tools/admin/start_image.h"
 #include "tools/console/count_text.h"
 #include "tools/doctor/cluster_judge.h"
@@ -173,6 +174,9 @@ class ClusterCheck {
     state_.trust = co_await survey_trust(seams_, servers_that_answer());
     state_.now_s = static_cast<std::int64_t>(seams_.clock.wall_us() / 1'000'000);
     judge_cluster(state_, diagnosis_);
+    const std::vector<WorkFinding> lost =
+        co_await find_lost_backups(seams_, journal_, state_.found);
+    for (const WorkFinding& backup : lost) diagnosis_.background(state_.subject, backup);
     co_return lease_of(state_.found.configuration);
   }
 

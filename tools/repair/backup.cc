@@ -141,7 +141,8 @@ Task<Result<void>> forget_as_asked(JournalConsole& console, JournalUrl journal, 
   if (to.store == directory_address(to.store.path)) target = to.store.path;  // an existing backup
   CO_TRY(co_await forget_backup(console.seams(), journal, target));
   console.step(fmt::format(
-      "the journal waits for {} no more, unless a process continues that backup; its files stay",
+      "the journal waits for {} no more, unless a process continues that backup or begins it anew; "
+      "its files stay",
       name));
   co_return ok();
 }

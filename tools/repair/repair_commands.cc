@@ -207,8 +207,8 @@ void add_backup(CLI::App& app, Command& chosen) {
   CLI::Option* forget =
       command
           .add_flag("--forget", options.forget,
-                    "copy nothing: tell the journal that the continuous backup in DIR is retired, "
-                    "so that no purge waits for it")
+                    "copy nothing: tell the journal that the continuous backup in DIR is retired "
+                    "or lost, so that no purge waits for it, and it may begin anew")
           ->excludes(follow, images_kept, history);
   const auto verify = [&options, directory] {
     options.verify = true;

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "journal/backup/backup_completion.h"
 #include "journal/backup/running_backup.h"
@@ -30,6 +31,7 @@ using namespace std::chrono_literals;
 using ::testing::HasSubstr;
 
 constexpr const char* kAwaitedVault = "store://vault/rm";
+constexpr const char* kOrder = "`varve backup --forget JOURNAL store://vault/rm`";
 
 // A leader that purges all it can, and a backup whose interval never ends within a test.
 class AwaitedBackup : public ::testing::TestWithParam<std::string> {
@@ -86,6 +88,8 @@ class AwaitedBackup : public ::testing::TestWithParam<std::string> {
     keeping_.clear();
     backup_ = nullptr;
   }
+
+  void forget() { EXPECT_TRUE(world().wait(forget_backup(world().seams(), url_, kAwaitedVault))); }
 
   kj::Own<JournalSource> describe(const JournalUrl& url) {
     UnheardWork unheard;
@@ -177,6 +181,72 @@ TEST_P(AwaitedBackup, R131_that_is_gone_fails_in_the_status_until_it_is_forgotte
   world().run_for(30s);
   EXPECT_GT(journal_start(), copied);
   EXPECT_EQ(backup_work().state, BackgroundWork::State::kOff);
+}
+
+TEST_P(AwaitedBackup, B5_that_is_emptied_holds_purges_and_begins_anew_only_by_an_order) {
+  for (const bool follows : {false, true}) {
+    SCOPED_TRACE(follows);
+    stores_.at(kAwaitedVault).objects.clear();
+    start_backup(follows);
+    write_and_checkpoint();
+    const TxId held_at = backup_->status().txid;
+    stores_.at(kAwaitedVault).objects.clear();
+    for (const bool restarts : {false, true}) {
+      if (restarts) kill_backup(), start_backup(follows);
+      write_and_checkpoint();
+      EXPECT_THAT(backup_->status().last_error, HasSubstr(kOrder));
+      EXPECT_THAT(stores_.at(kAwaitedVault).objects, ::testing::IsEmpty());
+      EXPECT_LE(journal_start(), held_at);
+    }
+    forget();
+    write_and_checkpoint();
+    EXPECT_EQ(backup_->status().last_error, "");
+    EXPECT_GT(journal_start(), held_at);
+    EXPECT_GE(vault()->end().txid, journal_start());
+    kill_backup();
+    forget();
+  }
+}
+
+TEST_P(AwaitedBackup, B5_obeys_an_order_that_comes_before_it_has_seen_the_loss) {
+  start_backup(true);
+  stores_.at(kAwaitedVault).objects.clear();
+  forget();
+  world().run_for(5s);
+  write_and_checkpoint();
+  EXPECT_EQ(backup_->status().failed, 0U);
+  expect_a_purge_and_no_gap();
+}
+
+TEST_P(AwaitedBackup, B5_goes_on_when_its_volume_is_back_and_with_no_other_backup) {
+  auto& objects = stores_.at(kAwaitedVault).objects;
+  const BackupOptions by_hand{.place = GetParam(), .directory = kAwaitedVault};
+  ASSERT_THAT(run([&](JournalConsole& console) { return back_up_journal(console, by_hand); }),
+              Succeeds());
+  const auto stray = std::exchange(objects, {});
+  start_backup(false);
+  kill_backup();
+  const auto volume = std::exchange(objects, stray);
+  start_backup(false);
+  write_and_checkpoint();
+  EXPECT_THAT(backup_->status().last_error, HasSubstr("has had another backup"));
+  objects = volume;
+  world().run_for(30s);
+  EXPECT_EQ(backup_->status().last_error, "");
+  expect_a_purge_and_no_gap();
+}
+
+TEST_P(AwaitedBackup, B5_counts_a_corrupt_entry_as_a_known_backup) {
+  leader_.options.backup = kAwaitedVault;
+  restart_leader();
+  kj::Own<BackupRegistry> registry = open_backup_registry(world().seams(), url_);
+  ASSERT_TRUE(world().wait(registry->store({.key = std::string(kReplicasBackup), .version = 99})));
+  write_and_checkpoint();
+  start_backup(false);
+  EXPECT_THAT(backup_->status().last_error, HasSubstr("--forget JOURNAL replicas"));
+  ASSERT_TRUE(world().wait(forget_backup(world().seams(), url_, std::string(kReplicasBackup))));
+  world().run_for(30s);
+  expect_a_purge_and_no_gap();
 }
 
 TEST_P(AwaitedBackup, R132_gets_its_round_before_a_full_journal_frees_the_log) {

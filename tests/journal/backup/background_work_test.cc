@@ -111,13 +111,20 @@ class WatchedJournal : public ::testing::Test {
     });
   }
 
-  std::string ha(bool as_json, bool as_metrics = false) {
-    return testing::run_with_console<Viewer>(
-               [&](Viewer& console) { return ha_status(console, url_, as_metrics); },
-               world().seams(), ViewOptions{.json = as_json},
-               [this](Task<void> running) { world().wait(kj::mv(running)); })
-        .out;
+  // The first round of `varve backup --follow`.
+  Result<void> follow_once() {
+    BackupPlan plan{url_, "", parse_backup_address(kWatchedVault).value()};
+    plan.follows = true;
+    return world().wait(RunningBackup(world().seams(), plan, nullptr).round());
   }
+
+  testing::Printed status(bool as_json = false, bool as_metrics = false) {
+    return testing::run_with_console<Viewer>(
+        [&](Viewer& console) { return ha_status(console, url_, as_metrics); }, world().seams(),
+        ViewOptions{.json = as_json},
+        [this](Task<void> running) { world().wait(kj::mv(running)); });
+  }
+  std::string ha(bool as_json, bool as_metrics = false) { return status(as_json, as_metrics).out; }
   std::string doctor(const std::string& check) {
     Diagnosis diagnosis;
     world().wait(check_cluster(world().seams(), url_, diagnosis));
@@ -205,6 +212,25 @@ TEST_P(WorkOnEachKind, a_failing_backup_is_shown_until_it_is_mended_and_warns_on
   store(kWatchedVault).faults.full = false;
   world().run_for(seconds(5));
   expect_state("backup", "ok", "rm1");
+}
+
+TEST_P(WorkOnEachKind, B5_an_empty_target_is_shown_with_the_order_that_begins_it_anew) {
+  start(1, kWatchedVault);
+  write(5);
+  store(kWatchedVault).objects.clear();
+  write(5);
+  expect_state("backup", "failing", "`varve backup --forget JOURNAL store://vault/rm`");
+}
+
+TEST_P(WorkOnEachKind, B5_the_empty_target_of_another_process_is_shown_too) {
+  start(1);
+  ASSERT_TRUE(follow_once());
+  EXPECT_EQ(doctor("backup"), "");
+  store(kWatchedVault).objects.clear();
+  ASSERT_FALSE(follow_once());
+  const std::string order = "`varve backup --forget JOURNAL store://vault/rm`";
+  EXPECT_THAT(doctor("backup"), AllOf(::testing::StartsWith("problem "), HasSubstr(order)));
+  EXPECT_THAT(status().problems, HasSubstr(order));
 }
 
 TEST_P(WorkOnEachKind, a_backup_that_only_a_standby_has_is_made_by_nobody) {

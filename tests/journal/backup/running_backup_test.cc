@@ -96,14 +96,40 @@ TEST_F(BackupByItself, stays_within_the_budget_of_its_store) {
   EXPECT_LT(vault().names("tail/").size(), 6U);
 }
 
-TEST_F(BackupByItself, is_made_again_when_it_was_deleted) {
+TEST_F(BackupByItself, B5_that_has_no_entry_is_made_again_only_by_a_new_process) {
   add(3);
   ASSERT_THAT(round(), Works());
   vault().objects.clear();
   add(3);
+  EXPECT_THAT(round(), EndsWith("start this process again"));
+  EXPECT_THAT(vault().objects, ::testing::IsEmpty());
+  backup = new_process();
   ASSERT_THAT(round(), Works());
-  EXPECT_TRUE(world.log_contains("has vanished"));
   EXPECT_EQ(restored_after_stop(), numbers(1, 6));
+}
+
+TEST_P(BackupByItselfOf, B5_creates_nothing_below_an_empty_mount_point) {
+  add(3);
+  disk().add_directory("/mnt");
+  const auto follow = [this] {
+    BackupPlan plan{url(), "", parse_backup_address("/mnt/main").value()};
+    plan.follows = true;
+    return world.wait(RunningBackup(seams(), plan, nullptr).round());
+  };
+  ASSERT_THAT(follow(), Works());
+  const auto rename = [this](const char* from, const char* to) {
+    return world.wait(world.wait(disk().open_directory("/mnt")).value()->rename(from, to));
+  };
+  ASSERT_THAT(rename("main", "away"), Works());
+  add(3);
+  const std::string order = "`varve backup --forget JOURNAL /mnt/main`";
+  EXPECT_THAT(follow(), EndsWith(order));
+  EXPECT_THAT(back_up({.place = options.journal, .directory = "/mnt/main"}), FailsWith(order));
+  EXPECT_FALSE(world.wait(disk().open_directory("/mnt/main")));
+  ASSERT_THAT(rename("away", "main"), Works());
+  ASSERT_THAT(follow(), Works());
+  stop();
+  EXPECT_EQ(restored("/mnt/main"), numbers(1, 6));
 }
 
 TEST(BackupInARound, goes_on_when_it_is_emptied_at_any_request) {
@@ -120,6 +146,7 @@ TEST(BackupInARound, goes_on_when_it_is_emptied_at_any_request) {
     // `varve backup` ends after a round that has failed.
     if (!site.round()) site.backup = site.new_process();
     site.vault().before = nullptr;
+    if (!site.round()) site.backup = site.new_process();  // the target is empty (B5)
     ASSERT_THAT(site.round(), Works()) << "emptied at request " << request;
     ASSERT_EQ(site.restored_after_stop(), numbers(1, 60)) << "emptied at request " << request;
   }

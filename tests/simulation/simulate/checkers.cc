@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "editlog/verify/log_verifier.h"
 #include "fsimage/image_names.h"
+#include "journal/backup/backup_completion.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/node/copy/journal_copy.h"
 #include "library/roles/replica_core.h"
@@ -230,10 +231,24 @@ void the_running_backup_catches_up(Stage& stage) {
   if (!stage.has("running-backup")) return;
   const TxId due = stage.history.last_txid();
   std::string error;
+  const auto has_caught_up = [&] { return stage.backups[stage.vault] >= due; };
   try {
-    stage.await(
-        "the backup does not catch up", [&] { return stage.backups[stage.vault] >= due; },
-        [&] { error = stage.leader() ? stage.leader()->status().backup.last_error : ""; });
+    // A purge may write the entry at the same moment, and so undo an order.
+    for (int orders = 0;; ++orders) {
+      error.clear();
+      stage.await(
+          "the backup does not catch up",
+          [&] { return has_caught_up() || error.contains("backup --forget"); },
+          [&] { error = stage.leader() ? stage.leader()->status().backup.last_error : ""; });
+      if (has_caught_up()) return;
+      // The target was emptied, or a power loss has taken the entry (B5).
+      stage.count("orders to begin a backup anew");
+      const Result<void> ordered =
+          run_calmly(stage, "backup --forget", [&stage](JournalConsole& console) {
+            return forget_backup(console.seams(), stage.site->url(), std::string(kReplicasBackup));
+          });
+      demand(ordered && orders < 3, "without faults, the order does not begin the backup anew");
+    }
   } catch (Violation& violation) {
     violation.text += ": " + error;
     throw;

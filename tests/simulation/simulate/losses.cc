@@ -178,7 +178,10 @@ bool keep_only_the_archive(Stage& stage) {
 // The round that is under way knows nothing of the accident. The status after the next one counts.
 bool lose_data_of_the_backup(Stage& stage) {
   if (!stage.has("running-backup")) return false;
+  stage.await_write("before a loss in the backup");  // so that a round without faults reports
   the_running_backup_catches_up(stage);
+  const auto& objects = stage.stores.at(stage.vault).objects;
+  const StoreBytes version = objects.at("VERSION");
   lose_data(stage, stage.vault, [&stage] {
     if (stage.random().percent(70)) the_running_backup_catches_up(stage);
   });
@@ -191,6 +194,8 @@ bool lose_data_of_the_backup(Stage& stage) {
     // The clock of the replica may drift.
     return status.failed > failed + 1 || (status.age + 1ms) * 102 / 100 < stage.now() - lost_at;
   });
+  demand(!objects.contains("VERSION") || objects.at("VERSION") == version,
+         "a backup that the journal knows begins anew without an order");
   const TxId promised = stage.backups[stage.vault] = active->status().backup.txid;
   if (promised > TxId() && stage.random().percent(50))
     restore_anywhere(stage, {stage.vault, promised});
