@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
 #include "base/uuid.h"
+#include "editlog/format/segment_names.h"
 #include "journal/heartbeats/heartbeat_links.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/lease_setting.h"
@@ -57,6 +59,45 @@ Task<Result<TxId>> check_stored_start(Seams seams, StoredPlace place, ImagePoint
   if (start == TxId()) co_return start;
   const Result<bool> read = co_await log->images().probe(start, kReadAtStopBytesMax);
   co_return read ? TxId() : start;
+}
+
+// Reads one segment or commit of a log before a gap. An object that a round has removed is no loss.
+Task<Result<void>> verify_earlier_object(StoredLog& log, std::string name,
+                                         std::optional<TxId> commit) {
+  Result<void> read;
+  if (commit) {
+    const Result<TailObject> object = co_await log.read_object(*commit);
+    if (!object) read = fail(object.error());
+  } else if (const Result<ObjectHead> head = co_await log.objects().get_head(name); head) {
+    read = co_await log.objects().verify(*head);
+  } else {
+    read = fail(head.error());
+  }
+  if (read) co_return read;
+  const auto there = co_await log.objects().get(name);
+  co_return there && !*there ? ok() : read;
+}
+
+// A backup keeps its log from before a gap (B2), and no reader of the newest log reaches that.
+// Adds a copy to `verified` for each corrupt object of it.
+Task<Result<void>> verify_logs_before_gap(Seams seams, JournalUrl url, VerifiedJournal& verified) {
+  CO_ASSIGN_OR_RETURN(const auto log, co_await open_to_view(seams, place_to_view(url)));
+  const TxId start = log->start().position.txid;
+  CO_ASSIGN_OR_RETURN(const StoreNames segments, co_await log->objects().list(kSegmentsFolder));
+  CO_ASSIGN_OR_RETURN(const StoreNames tail, co_await log->objects().list(kTailFolder));
+  std::vector<std::pair<std::string, std::optional<TxId>>> earlier;
+  for (const std::string& name : segments)
+    if (const auto segment = parse_segment_name(name); segment && segment->first <= start)
+      earlier.emplace_back(object_in(kSegmentsFolder, name), std::nullopt);
+  for (const std::string& name : tail)
+    if (const TxId first{parse_stored_number(name).value_or(UINT64_MAX)}; first <= start)
+      earlier.emplace_back(object_in(kTailFolder, name), first);
+  for (const auto& [name, commit] : earlier) {
+    const Result<void> read = co_await verify_earlier_object(*log, name, commit);
+    if (!read)
+      verified.copies.push_back({log->address(), {}, read.error().within("the log before a gap")});
+  }
+  co_return ok();
 }
 
 class StoredKind final : public JournalKind {
@@ -187,6 +228,10 @@ class StoredKind final : public JournalKind {
                 fmt::format("{} had txid {}, and its log ends at txid {}: its newest objects are "
                             "lost; `varve backup --verify` shows what a restore reaches",
                             copy.place, note->txid.value, copy.log.last.value));
+    if (log->version().backup) {
+      const Result<void> read = co_await verify_logs_before_gap(seams, url, verified);
+      if (!read) verified.missing.push_back(read.error().within("the log before a gap").text());
+    }
     co_return verified;
   }
   Task<KindStatus> status(Seams seams, JournalUrl url) const override {

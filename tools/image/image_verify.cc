@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "journal/kinds/journal_folders.h"
 #include "tools/console/count_text.h"
 #include "tools/image/commands.h"
 #include "tools/view/image_view.h"
@@ -72,6 +73,17 @@ Task<Result<void>> verify(Viewer& viewer, std::string path, Summary& summary) {
   co_return ok();
 }
 
+// A backup keeps the images of its old layout in a folder of their own (R138).
+Task<void> verify_earlier_images(Viewer& viewer, std::string place, Summary& summary) {
+  const Result<std::string> directory = path_of_place(std::move(place));
+  if (!directory) co_return;
+  const std::string folder = FilePath{*directory, kEarlierImagesFolder}.text();
+  Result<FoundFiles> found = co_await find_image_files(viewer.seams().disk, folder);
+  if (!found && found.error().code() != ErrorCode::kNotFound) viewer.problem(found.error());
+  if (found && found->whole_directory && keep_wanted(*found, viewer.options()))
+    co_await verify_found(viewer, *found, summary);
+}
+
 void print(Viewer& viewer, const Summary& summary) {
   const std::string rest = fmt::to_string(fmt::join(summary.not_checked, "; "));
   if (!viewer.options().json) {
@@ -98,6 +110,7 @@ Task<void> image_verify(Viewer& viewer) {
   for (const std::string& path : viewer.options().paths) {
     const Result<void> done = co_await verify(viewer, path, summary);
     if (!done) viewer.problem(done.error());
+    co_await verify_earlier_images(viewer, path, summary);
   }
   print(viewer, summary);
 }

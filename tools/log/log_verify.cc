@@ -4,12 +4,15 @@
 
 #include "base/result.h"
 #include "base/text/json_writer.h"
+#include "editlog/format/directory_survey.h"
 #include "editlog/segment/slots_view.h"
 #include "editlog/verify/located_findings.h"
 #include "editlog/verify/log_verifier.h"
 #include "editlog/verify/segment_verifier.h"
+#include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/place.h"
+#include "journal/stored/stored_layout.h"
 #include "tools/console/count_text.h"
 #include "tools/log/commands.h"
 #include "tools/view/segment_view.h"
@@ -107,24 +110,65 @@ Task<Result<void>> verify_file(Viewer& viewer, Directory& directory, std::string
   co_return ok();
 }
 
+void tell_failure(Viewer& viewer, const std::string& path, const Error& error,
+                  LogSummary& summary) {
+  ++summary.damage;
+  viewer.problem(error);
+  tell_finding(summary, "damage", path, std::nullopt, error.text());
+}
+
+// Verifies the logs that a backup keeps from its old layout (R138), and names each other log in
+// `directory`. `verified` is the folder that the caller has read.
+Task<Result<void>> verify_other_logs(Viewer& viewer, std::string directory, std::string verified,
+                                     LogSummary& summary) {
+  Disk& disk = viewer.seams().disk;
+  CO_ASSIGN_OR_RETURN(const auto names, co_await names_in_folder(disk, directory));
+  for (const std::string& name : names) {
+    const std::string path = FilePath{directory, name}.text();
+    if (name == verified) continue;
+    // A backup has the folder "journal" until its first round has renamed that folder.
+    if (name == kEarlierLogFolder || name.starts_with(kLogBeforeGapPrefix) || name == "journal") {
+      const JournalUrl url{.path = path};
+      const Result<void> done = co_await verify_journal(viewer, url, summary);
+      if (!done) tell_failure(viewer, path, done.error(), summary);
+      continue;
+    }
+    const auto inside = co_await names_in_folder(disk, path);
+    if (!inside || survey(*inside).segments.empty()) continue;
+    const std::string text = "another log, which is verified only when you name it";
+    ++summary.notes;
+    viewer.note(fmt::format("{}: {}", path, text));
+    tell_finding(summary, "note", path, std::nullopt, text);
+  }
+  co_return ok();
+}
+
 Task<Result<void>> verify_path(Viewer& viewer, std::string path, LogSummary& summary) {
-  CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(viewer.seams().disk, path));
+  Disk& disk = viewer.seams().disk;
+  CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(disk, path));
+  const KindTraits traits = kind_of(url).traits();
   // Only the path of such a journal may also name one segment.
-  if (!kind_of(url).traits().own_directory) co_return co_await verify_journal(viewer, url, summary);
-  CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(viewer.seams().disk, url.path));
-  url.path = found.directory->path();
-  if (found.whole_directory) co_return co_await verify_journal(viewer, url, summary);
-  co_return co_await verify_file(viewer, *found.directory, found.names.front(), summary);
+  if (traits.own_directory) {
+    CO_ASSIGN_OR_RETURN(FoundFiles found, co_await find_segments(disk, url.path));
+    url.path = found.directory->path();
+    if (!found.whole_directory)
+      co_return co_await verify_file(viewer, *found.directory, found.names.front(), summary);
+  }
+  const Result<void> done = co_await verify_journal(viewer, url, summary);
+  // The check of a log's own directory names each foreign name in it.
+  const Result<std::string> directory = path_of_place(path);
+  if (directory && !traits.has_files)
+    CO_TRY(co_await verify_other_logs(viewer, *directory, kSegmentsFolder, summary));
+  else if (directory && url.path == *directory + "/journal")
+    CO_TRY(co_await verify_other_logs(viewer, *directory, "journal", summary));
+  co_return done;
 }
 
 // The last value of JSON is the summary.
 Task<void> verify_paths(Viewer& viewer, LogSummary& summary) {
   for (const std::string& path : viewer.options().paths) {
     const Result<void> done = co_await verify_path(viewer, path, summary);
-    if (done) continue;
-    ++summary.damage;
-    viewer.problem(done.error());
-    tell_finding(summary, "damage", path, std::nullopt, done.error().text());
+    if (!done) tell_failure(viewer, path, done.error(), summary);
   }
   JsonWriter json;
   json.begin_object();

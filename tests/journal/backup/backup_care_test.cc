@@ -4,6 +4,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "tests/journal/backup/backup_site.h"
 #include "tests/support/exhaustive_stride.h"
+#include "tools/log/commands.h"
 
 namespace varve {
 namespace {
@@ -480,6 +481,25 @@ TEST_F(HistoryOfABackup, before_a_gap_stays_until_its_rule_removes_it) {
   stop();
   EXPECT_THAT(restore_from(kVault, {.to = TxId{18}}), FailsWith("has no good txid 1:"));
   EXPECT_THAT(vault().names("segments/purged"), SizeIs(2));
+}
+
+TEST_F(HistoryOfABackup, before_a_gap_is_read_by_log_verify) {
+  add(15);
+  ASSERT_THAT(round(), Works());
+  const auto earlier = vault().objects;
+  add_and_purge();
+  ASSERT_THAT(round(), Works());
+  ASSERT_THAT(view(log_verify, kVault), Succeeds());
+  int flipped = 0;
+  for (auto& [name, bytes] : vault().objects) {
+    if (!earlier.contains(name) || !(name.starts_with("tail/") || name.starts_with("parts/")))
+      continue;
+    bytes.at(100) ^= std::byte{1};
+    EXPECT_THAT(view(log_verify, kVault), FailsWith("the log before a gap")) << name;
+    bytes.at(100) ^= std::byte{1};
+    ++flipped;
+  }
+  EXPECT_GE(flipped, 2);
 }
 
 TEST_F(HistoryOfABackup, before_a_gap_counts_against_the_budget_of_its_store) {
