@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/result.h"
@@ -25,9 +26,15 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
   CHECK(transactions.next());
   switch (header.frame_kind()) {
     case FrameKind::kSegmentStart: {
-      ASSIGN_OR_RETURN(opening_, decode_segment_start(transactions.bytes()));
+      ASSIGN_OR_RETURN(SegmentStart start, decode_segment_start(transactions.bytes()));
+      nameless_.reset();
+      const bool has_name = !start.schema.empty() || !start.schema_name.empty();
+      (has_name ? opening_ : nameless_) = std::move(start);
       break;
     }
+    case FrameKind::kData:
+      if (nameless_) opening_ = std::exchange(nameless_, std::nullopt);
+      break;
     case FrameKind::kEpochStart: {
       ASSIGN_OR_RETURN(const EpochStart start, decode_epoch_start(transactions.bytes()));
       writers_[Epoch{header.epoch}] = start.name.empty() ? start.host : start.name;
@@ -38,10 +45,10 @@ Result<void> HistoryIndex::add_frame(const FrameHeader& header, TransactionCurso
       skipped_.emplace(skip.txid, KnownSkip{skip, header.first()});
       break;
     }
-    case FrameKind::kData:
     case FrameKind::kConfiguration:
     case FrameKind::kCheckpointMark:
     case FrameKind::kProgramVersion:
+    case FrameKind::kFeatureVersion:
     case FrameKind::kExpiry:
     case FrameKind::kChecksums:
       break;  // PastState applies these in their order

@@ -35,8 +35,9 @@ class HistoryIndex {
 
   const std::map<TxId, KeptImage>& images() const { return images_; }
   TxId end() const { return stretches_.empty() ? TxId{} : stretches_.back().last; }
-  // Of the newest segment.
-  const SegmentStart& opening() const { return opening_; }
+  // Of the newest segment that a program has written. A command, such as `journal close`, knows no
+  // schema and writes no data. nullopt: only commands have written the log that is left.
+  const std::optional<SegmentStart>& opening() const { return opening_; }
   // Empty when the beginning of the epoch is purged.
   std::string writer_of(Epoch epoch) const;
   bool is_skipped(TxId txid) const { return skipped_.contains(txid); }
@@ -54,7 +55,8 @@ class HistoryIndex {
   std::map<TxId, KeptImage> images_;
   std::map<Epoch, std::string> writers_;
   SkippedTransactions skipped_;
-  SegmentStart opening_;
+  std::optional<SegmentStart> opening_;
+  std::optional<SegmentStart> nameless_;  // of the newest segment, until its first data
 };
 
 }  // namespace varve

@@ -79,7 +79,7 @@ Task<Result<void>> write_report(KeptHistory& history, JsonWriter& json) {
   json.key("findings");
   json.copy(findings);
   json.field("place", history.place().log);
-  json.field("schema", history.index().opening().schema_name);
+  json.field("schema", history.schema().name);
   json.field("version", VARVE_VERSION);
   json.field("made_us", viewer.seams().clock.wall_us());
   timeline.print(json);

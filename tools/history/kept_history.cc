@@ -41,12 +41,20 @@ Task<Result<void>> KeptHistory::list_images() {
   images_ = kj::mv(*found);
   for (const std::string& name : images_.names) {
     auto opened = co_await image(name);
-    if (opened)
-      index_.add_image(name, (*opened)->point().position);
-    else
+    if (!opened) {
       viewer_.problem(opened.error());
+      continue;
+    }
+    index_.add_image(name, (*opened)->point().position);
+    image_schema_ = (*opened)->toc().schema;
   }
   co_return ok();
+}
+
+SchemaInfo KeptHistory::schema() const {
+  const std::optional<SegmentStart>& start = index_.opening();
+  if (!start) return image_schema_;
+  return {start->schema, start->transaction_type, start->schema_name};
 }
 
 Task<Result<kj::Own<ImageReader>>> KeptHistory::image(std::string name) {

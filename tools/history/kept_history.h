@@ -38,6 +38,8 @@ class KeptHistory {
   Viewer& viewer() const { return viewer_; }
   const HistoryPlace& place() const { return place_; }
   const HistoryIndex& index() const { return index_; }
+  // Of the program that has written last: from the log, or else from the newest image.
+  SchemaInfo schema() const;
   const std::vector<Error>& damage() const { return damage_; }  // of the log
   const std::vector<std::string>& image_names() const { return images_.names; }
 
@@ -57,6 +59,7 @@ class KeptHistory {
   Viewer& viewer_;
   const HistoryPlace place_;
   FoundFiles images_;
+  SchemaInfo image_schema_;
   HistoryIndex index_;
   std::vector<Error> damage_;
 };

@@ -21,15 +21,15 @@ void stop_in_debugger() {
 }  // namespace
 
 Result<void> check_machine_fits(const KeptHistory& history, const StateMachine& machine) {
-  const SegmentStart& written = history.index().opening();
+  const SchemaInfo written = history.schema();
   const SchemaInfo own = schema_of_machine(machine);
-  if (written.schema.empty() ? written.schema_name == own.name
-                             : written.transaction_type == own.transaction_type)
+  if (written.compiled.empty() ? written.name == own.name
+                               : written.transaction_type == own.transaction_type)
     return ok();
   return fail(ErrorCode::kForeign,
               fmt::format("{} is a log of {:?}, and this program knows the state {:?}; link that "
                           "state machine with varve/history.h",
-                          history.place().log, written.schema_name, own.name));
+                          history.place().log, written.name, own.name));
 }
 
 Task<Result<TxId>> PastState::load(Base base) {
