@@ -142,7 +142,7 @@ Task<Result<void>> follow_place(Viewer& viewer) {
 void add_image_get(CLI::App& group, Command& chosen) {
   const auto key = std::make_shared<std::string>();
   const ViewWork view = telling([key](Viewer& viewer) { return image_get(viewer, *key); });
-  ViewCommand command(group, "get", "Print the record with this key", view, chosen);
+  ViewCommand command(group, "get", "Print each record with this key", view, chosen);
   command.parser()
       .add_option("KEY", *key,
                   "SECTION/KEY, such as jobs/7; or application_TIME_ID, appattempt_TIME_ID_NUMBER")

@@ -56,7 +56,8 @@ class Shown {
   void expect_prints(Task<void> (*cat)(Viewer&), const std::string& file) {
     const Printed viewed = view(cat);
     EXPECT_EQ(viewed.exit_status, kExitFine);
-    EXPECT_EQ(viewed.problems, "");
+    EXPECT_THAT(viewed.problems,
+                ::testing::MatchesRegex("(varve: note: [^\n]* shows the image of [^\n]*\n)?"));
     EXPECT_EQ(viewed.out, read_file(golden(file))) << file;
   }
   // What a journal node finds when it reads a finalized segment in the background.

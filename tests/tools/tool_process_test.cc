@@ -79,7 +79,8 @@ TEST_F(ToolProcessTest, looks_at_what_an_engine_left) {
     for (const std::string flag : {" ", " --json "}) {
       const Ended ended = run(what + flag + data);
       EXPECT_EQ(ended.exit_status, kExitFine) << what << flag << ended.problems;
-      EXPECT_EQ(ended.problems, "") << what << flag;
+      const char* const note = what == "image cat" ? "varve: note: [^\n]*\n" : "";
+      EXPECT_THAT(ended.problems, ::testing::MatchesRegex(note)) << what << flag;
       EXPECT_NE(ended.out, "") << what << flag;
     }
   }

@@ -25,8 +25,17 @@ using ::testing::Not;
 
 class ViewerCommands : public ::testing::Test {
  protected:
-  // Returns output and problems, and then "failed" when a command has failed.
+  // As shell_with_notes(), without the note about the age of each image.
   std::string shell(const std::string& script) const {
+    std::string said = shell_with_notes(script);
+    for (std::size_t at = 0; (at = said.find(" shows the image of txid ")) != said.npos;) {
+      const std::size_t begin = said.rfind("varve: note: ", at);
+      said.erase(begin, said.find('\n', at) + 1 - begin);
+    }
+    return said;
+  }
+  // Returns output and problems, and then "failed" when a command has failed.
+  std::string shell_with_notes(const std::string& script) const {
     std::ofstream(directory_.path("script"))
         << "varve() { timeout 60 '" << built_path("bin/varve") << "' \"$@\"; }\n"
         << script;
@@ -244,6 +253,83 @@ TEST_F(ViewerCommands, grep_finds_what_grep_finds) {
               shell("varve log cat --json rm" + bodies + " | grep -E '" + pattern + "' || true"))
         << pattern;
   EXPECT_THAT(shell("varve log grep '*a' rm"), HasSubstr("no regular expression"));
+}
+
+TEST_F(ViewerCommands, grep_matches_characters_beside_bytes_that_are_no_utf8) {
+  rm::Application application = rm::sample_application(1);
+  application.user = "\xff\xc3 Müller";
+  run_rm("rm", {rm::StoreApplication{application}});
+  const auto count = [this](const std::string& words) {
+    return shell("LC_ALL=C varve log grep --json " + words + " rm 2>err | wc -l || true");
+  };
+  for (const char* words : {"M.ller", "-i MÜLLER", "-iF MÜLLER", "'M[[:lower:]]ller'",
+                            "'M[öü]ller'", "'M[^a]ller'", R"('\<M\w{4}r\>')", "'user.*Mü+ller'"})
+    EXPECT_EQ(count(words), "1\n") << words;
+  for (const char* words : {"M..ller", "'M[^ü]ller'", "'M[ä]+ller'", "$'M\\xfcller'"})
+    EXPECT_EQ(count(words), "0\n") << words;
+}
+
+TEST_F(ViewerCommands, each_view_of_an_image_says_on_stderr_how_far_it_is_behind) {
+  store_five();
+  {
+    const auto store = RmStore::open(options_of("rm"), {}).value();
+    ASSERT_TRUE(store->submit(rm::StoreApplication{rm::sample_application(6)}).get());
+  }
+  const auto number = [this](const std::string& command) {
+    return std::stoull(shell(command + " | grep -o 'txid\":[0-9]*' | cut -d: -f2 | tail -n 1"));
+  };
+  const auto image = number("varve image stat --json rm");
+  const auto end = number("varve log cat --json rm | cut -d, -f1");
+  const std::string note = fmt::format(
+      "shows the image of txid {}; it is {} transactions behind the log, which ends at "
+      "txid {}\n",
+      image, end - image, end);
+  for (const std::string command : {"get applications/1700000000000/1", "cat", "check", "diff rm",
+                                    "export --secrets", "delimited meta", "distribution meta"})
+    EXPECT_THAT(shell_with_notes("varve image " + command + " rm >/dev/null"), HasSubstr(note));
+  shell("varve backup rm saved; cp -r rm/images alone");
+  for (const std::string place :
+       {"rm/images", "rm/images/fsimage_*", "file://$PWD/rm/journal", "saved"})
+    EXPECT_THAT(shell_with_notes("varve image cat " + place + " >/dev/null"), HasSubstr(note));
+  EXPECT_THAT(shell_with_notes("varve image cat alone"), HasSubstr("no log shows how far"));
+}
+
+TEST_F(ViewerCommands, get_prints_each_record_with_the_key_in_any_chunk) {
+  import_stars(R"("key name")", R"({"name":"a","mass":1}
+{"name":"b","mass":2}
+{"name":"c","mass":3}
+{"name":"a","mass":4})");
+  EXPECT_EQ(shell(R"(varve image export --secrets stars |
+      awk '/"chunk"/ { chunk = $0 } /"name":"c"/ { print chunk } { print }' |
+      varve image import - two >/dev/null
+    varve image get nights/a two | grep -c mass)"),
+            "2\n");
+}
+
+TEST_F(ViewerCommands, explain_and_replay_read_a_journal_and_its_backup_after_commands) {
+  const auto node = EmbeddedNode::start({.directory = directory_.path("node"),
+                                         .listen = "127.0.0.1:0",
+                                         .segment_bytes_max = 256U << 10,
+                                         .disk_reserve_bytes = 64U << 10});
+  ASSERT_TRUE(node) << node.error().text();
+  Options options = options_of("rm");
+  options.journal = fmt::format("quorum://127.0.0.1:{}/rm", (*node)->port());
+  options.image_directory = directory_.path("rm/images");
+  const std::string& journal = options.journal;
+  ASSERT_THAT(shell("varve journal format " + journal), Not(HasSubstr("failed")));
+  {
+    const auto store = RmStore::open(options, {}).value();
+    ASSERT_TRUE(store->submit(rm::StoreApplication{rm::sample_application(3)}).get());
+  }
+  for (const char* command : {"fence --commit", "close --yes"}) {
+    shell(fmt::format("varve journal {0} {1}; varve backup {1} saved", command, journal));
+    for (const std::string& place : {journal, std::string("saved")}) {
+      EXPECT_THAT(shell("varve explain application_1700000000000_3 " + place), HasSubstr("job 3"));
+      EXPECT_THAT(shell("rm -rf past; varve replay --to end -o past " + place),
+                  HasSubstr("the state after txid"));
+    }
+  }
+  EXPECT_THAT(shell("varve log cat saved"), HasSubstr(R"("schema_name":"")")) << "of a command";
 }
 
 TEST_F(ViewerCommands, grep_needs_little_memory_for_a_pattern_with_many_dots) {

@@ -18,25 +18,6 @@ Result<KeyFields> key_or_first_field(const ImageSection& section) {
   return fields.empty() ? KeyFields{} : KeyFields{{fields.front()}};
 }
 
-// The records of the chunk that has the key, if the section is in the order of its keys.
-Task<Result<RecordSet>> likely_records(ImageSection& section, std::string typed) {
-  const KeyFields& fields = section.rules().key;
-  for (std::size_t part = 1; part < fields.fields.size(); ++part)
-    if (const std::size_t slash = typed.find('/'); slash != typed.npos) typed[slash] = '\0';
-  SectionReader& reader = section.reader();
-  std::uint32_t low = section.entry().first_chunk;
-  for (std::uint32_t count = section.entry().chunks; count > 1; count -= count / 2) {
-    CO_TRY(co_await reader.load(low + (count / 2)));
-    if (reader.records().count() == 0) continue;
-    const Result<std::string> first = fields.key_of(reader.records().record(0));
-    if (first && !fields.is_below(typed, *first)) low += count / 2;
-  }
-  CO_TRY(co_await reader.load(low));
-  RecordSet records;
-  for (std::uint32_t i = 0; i < reader.records().count(); ++i) records.add({low, i});
-  co_return records;
-}
-
 }  // namespace
 
 Task<Result<void>> image_get(Viewer& viewer, std::string key) {
@@ -63,13 +44,8 @@ Task<Result<void>> image_get(Viewer& viewer, std::string key) {
     }
     return ok();
   };
-  // A key of the schema is unique. But no image says in which order its records stand, so only a
-  // scan proves that a key is missing.
-  if (section->rules().has_key && !section->rules().is_key_typed && section->entry().chunks > 1) {
-    CO_ASSIGN_OR_RETURN(const RecordSet likely, co_await likely_records(*section, wanted));
-    CO_TRY(co_await section->each(look, &likely));
-  }
-  if (!found) CO_TRY(co_await section->each(look));
+  // A bug may have given two records one key, so the first match does not end the scan.
+  CO_TRY(co_await section->each(look));
   section->printer().finish();
   if (found) co_return ok();
   co_return fail(ErrorCode::kNotFound,

@@ -207,7 +207,6 @@ Result<void> add_rule(const RecordPrinter& records, const std::string& text, boo
   } else if (!words.empty() && words.front() == "key") {
     ASSIGN_OR_RETURN(rules.key, fields_named(records, std::span(words).subspan(1)));
     rules.has_key = true;
-    rules.is_key_typed = is_typed;
   } else if (words.size() >= 2 && words.front() == "never") {
     const std::string expression = text.substr(text.find("never") + words.front().size() + 1);
     ASSIGN_OR_RETURN(Filter filter, Filter::parse(expression));

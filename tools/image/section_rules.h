@@ -83,7 +83,6 @@ struct SectionRules {
                                  const std::vector<std::string>& typed);
 
   bool has_key = false;  // a key of no fields says that the section has one record
-  bool is_key_typed = false;
   KeyFields key;
   std::vector<Reference> references;
   std::vector<Never> nevers;

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <clocale>
 #include <cstdint>
 #include <memory>
 #include <ranges>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "base/result.h"
@@ -126,6 +128,27 @@ std::string for_one_pass(std::string pattern, const PatternShape& shape) {
   return pattern;
 }
 
+using Locale = std::shared_ptr<std::remove_pointer_t<locale_t>>;
+
+// regcomp() and regexec() take their characters from the locale of the thread.
+class LocaleScope {
+ public:
+  explicit LocaleScope(const Locale& locale) : before_(::uselocale(locale.get())) {}
+  ~LocaleScope() { ::uselocale(before_); }
+  LocaleScope(const LocaleScope&) = delete;
+  LocaleScope& operator=(const LocaleScope&) = delete;
+
+ private:
+  locale_t before_;
+};
+
+Result<Locale> utf8_locale() {
+  auto* const made = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  if (made == nullptr)
+    return fail(ErrorCode::kNotFound, "a pattern needs the C library's locale C.UTF-8; install it");
+  return Locale(made, ::freelocale);
+}
+
 Result<std::shared_ptr<regex_t>> compile(const std::string& pattern,
                                          const PatternOptions& options) {
   auto made = std::make_unique<regex_t>();
@@ -152,6 +175,8 @@ Result<std::function<bool(const std::string&)>> compile_pattern(const PatternOpt
     pattern += c;
   }
   ASSIGN_OR_RETURN(const PatternShape shape, shape_of(pattern));
+  ASSIGN_OR_RETURN(const Locale locale, utf8_locale());
+  const LocaleScope compiling(locale);
   // The user's own pattern is compiled in each case, because "^.*" would make "*a" well formed.
   ASSIGN_OR_RETURN(std::shared_ptr<regex_t> compiled, compile(pattern, options));
   // Each attempt of another pattern is short. No automaton can follow a back-reference. And each
@@ -160,7 +185,8 @@ Result<std::function<bool(const std::string&)>> compile_pattern(const PatternOpt
   if (shape.repeats_without_end && !shape.refers_back && shape.choices <= kChoicesMax) {
     ASSIGN_OR_RETURN(compiled, compile(for_one_pass(pattern, shape), options));
   }
-  return [compiled, invert = options.invert](const std::string& text) {
+  return [compiled, locale, invert = options.invert](const std::string& text) {
+    const LocaleScope matching(locale);
     return (::regexec(compiled.get(), text.c_str(), 0, nullptr, 0) == 0) != invert;
   };
 }

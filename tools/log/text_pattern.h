@@ -1,4 +1,5 @@
 // The pattern of `varve log grep`: an extended regular expression of POSIX, as `grep -E` takes it.
+// Pattern and text are UTF-8, whatever the locale of the process is.
 #pragma once
 
 #include <functional>
@@ -15,7 +16,7 @@ struct PatternOptions {
   bool invert = false;  // a text matches when the pattern is not in it
 };
 
-// Errors: kInvalidArgument.
+// Errors: kInvalidArgument; kNotFound: the system lacks the locale C.UTF-8.
 Result<std::function<bool(const std::string&)>> compile_pattern(const PatternOptions& options);
 
 }  // namespace varve

@@ -3,11 +3,52 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
+#include <filesystem>
 
+#include "base/deadline.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
+#include "journal/kinds/journal_folders.h"
+#include "journal/kinds/journal_kind.h"
+#include "tools/console/count_text.h"
 
 namespace varve {
+namespace {
+
+// The image is open by then, so a journal that does not answer must not hold the command up.
+constexpr std::chrono::seconds kLogEndPatience{5};
+
+Task<Result<TxId>> end_of_log_at(Seams seams, std::string place, Uuid namespace_id) {
+  CO_ASSIGN_OR_RETURN(JournalUrl url, co_await locate_place(seams.disk, place));
+  if (kind_of(url).traits().has_files) {
+    CO_ASSIGN_OR_RETURN(const JournalFolders folders, co_await find_folders(seams.disk, url, ""));
+    url = folders.url();
+  }
+  UnheardWork unheard;
+  CO_ASSIGN_OR_RETURN(const auto log, co_await kind_of(url).describe(seams, url, unheard));
+  if (log->namespace_id() != namespace_id)
+    co_return fail(ErrorCode::kForeign, place + " holds another journal");
+  co_return log->highest_txid();
+}
+
+// `folder` has the image. If `place` names only images, their log is in the folder above.
+Task<Result<TxId>> end_of_log(Seams seams, std::string place, std::string folder,
+                              Uuid namespace_id) {
+  const Result<TxId> end = co_await end_of_log_at(seams, place, namespace_id);
+  if (end || is_address(place)) co_return end;
+  const std::string above = (std::filesystem::path(folder) / "..").lexically_normal();
+  co_return co_await end_of_log_at(seams, above, namespace_id);
+}
+
+std::string distance_text(TxId image, const Result<TxId>& end) {
+  if (!end) return "no log shows how far it is behind";
+  if (*end <= image) return "the log has nothing later";
+  return fmt::format("it is {} behind the log, which ends at txid {}",
+                     count_text(end->value - image.value, "transaction"), end->value);
+}
+
+}  // namespace
 
 Result<void> keep_wanted(FoundFiles& found, const ViewOptions& options) {
   if (!found.whole_directory) return ok();
@@ -31,6 +72,14 @@ Task<Result<kj::Own<ImageReader>>> open_newest_image(Viewer& viewer, std::string
   viewer.progress(fmt::format("{}: opening {}", found.directory->path(), found.names.back()));
   auto image = co_await open_image(*found.directory, found.names.back());
   viewer.progress("");
+  if (!image) co_return kj::mv(image);
+  const ImagePoint point = (*image)->point();
+  const Seams seams = viewer.seams();
+  const Result<TxId> end = co_await within<TxId>(
+      seams.clock, kLogEndPatience,
+      end_of_log(seams, place, found.directory->path(), point.namespace_id), place);
+  viewer.note(fmt::format("{} shows the image of txid {}; {}", place, point.position.txid.value,
+                          distance_text(point.position.txid, end)));
   co_return kj::mv(image);
 }
 

@@ -20,7 +20,8 @@ namespace varve {
 Result<void> keep_wanted(FoundFiles& found, const ViewOptions& options);
 
 Task<Result<kj::Own<ImageReader>>> open_image(Directory& directory, std::string name);
-// The newest image in --from .. --to, of any kind of place.
+// The newest image in --from .. --to, of any kind of place. A note says how far the image is behind
+// its log, because the user may take it for the present state.
 Task<Result<kj::Own<ImageReader>>> open_newest_image(Viewer& viewer, std::string place);
 
 // Reads the records of an image, and shows the progress.
