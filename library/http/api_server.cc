@@ -354,6 +354,13 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   kj::Promise<ApiResponse> run(const Connection& peer, HttpStream& stream, ApiRoute route,
                                const ApiRequest& request) {
+    // The leader would commit the write, and this replica could never answer it (U9).
+    if (route == ApiRoute::kSubmit && shared_.stands_still)
+      return codec().encode(route,
+                            fail(ErrorCode::kBusy,
+                                 "not submitted: this standby applies no transactions now; "
+                                 "`varve ha status` says why"),
+                            request.id.has_value());
     kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request);
     if (request.tag != 0)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {

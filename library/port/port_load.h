@@ -84,6 +84,7 @@ struct SharedWithHttp {
   std::atomic<std::uint64_t> lineage = 0;  // rises if the replica reopens a repaired journal
   std::atomic<std::uint64_t> applied = 0;  // the replica's last txid
   std::atomic<bool> is_current = false;    // the replica leads, or follows the journal
+  std::atomic<bool> stands_still = false;  // see ReplicaCore::stands_still()
   std::atomic<std::uint64_t> key_table_bytes = 0;
   // The replica sets these two before the port opens. Only its loop calls the function,
   // which is empty when the replica has ended.

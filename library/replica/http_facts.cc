@@ -10,6 +10,7 @@ namespace {
 Task<void> tell_http_each_txid(SharedWithHttp& http, ReplicaCore& core) {
   while (true) {
     http.applied = core.applied().value;
+    if (http.stands_still) http.stands_still = core.stands_still();
     co_await core.when_applied();
   }
 }
@@ -23,6 +24,7 @@ Task<void> keep_http_informed(SharedWithHttp& http, Clock& clock, ReplicaCore& c
   const kj::Promise<void> telling =
       kj::Promise<void>(tell_http_each_txid(http, core)).eagerlyEvaluate(nullptr);
   while (true) {
+    http.stands_still = core.stands_still();
     http.is_current = !core.is_loading() && !core.unfit() && !core.trouble() && !election.problem();
     http.key_table_bytes = core.clients().keys().needed_bytes(clock.wall_us());
     co_await clock.after(std::chrono::seconds(1));

@@ -145,6 +145,12 @@ std::optional<Error> ReplicaCore::trouble() const {
                            applied().value));
 }
 
+bool ReplicaCore::stands_still() const {
+  if (leader_.get() != nullptr) return false;
+  return unfit() || trouble() || !standby_.load_progress().empty() ||
+         (state_.failure() && !awaits_skip());
+}
+
 // --- Leading ---
 
 bool ReplicaCore::has_leader_lease() const {

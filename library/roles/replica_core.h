@@ -108,6 +108,8 @@ class ReplicaCore final : public LeaderOwner {
   }
   // Why it does not follow the journal now. It may still try to lead.
   std::optional<Error> trouble() const;
+  // True for a standby whose state does not advance, and is not expected to do so at once.
+  bool stands_still() const;
   // See Leader::hear(). Precondition: this replica leads.
   void hear_as_leader(const std::vector<wire::ReplicaInfo>& others) { leader_->hear(others); }
   // See Standby::watch(). Logs a warning when the standby stalls.

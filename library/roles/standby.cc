@@ -20,6 +20,8 @@ constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
 // age.
 constexpr std::chrono::nanoseconds kImageLookMin = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kImageLookMax = std::chrono::seconds(2);
+// A skip or another attempt usually ends a failure within this time, so no line is logged yet.
+constexpr std::chrono::nanoseconds kQuietFailure = std::chrono::seconds(3);
 // Between two attempts at a transaction that has lacked memory. The pause doubles.
 constexpr std::chrono::nanoseconds kMemoryPauseMin = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kMemoryPauseMax = std::chrono::seconds(16);
@@ -99,10 +101,12 @@ Task<Result<void>> Standby::until_healed() {
     if (!failure) continue;
     const TxId txid = failure->txid;
     bool has_image = false;
-    if (state_.needs_image()) {
+    if (!state_.may_get_past_failure() || seams_.clock.now() - failure->first_at >= kQuietFailure) {
       const Error why = error_of(*failure, state_.machine());
       if (std::exchange(said_, why.text()) != why.text())
         seams_.log(LogLevel::kWarning, why.text());
+    }
+    if (state_.needs_image()) {
       const Result<bool> brought =
           co_await bring_image(seams_, *opened_.images, *opened_.journal, txid);
       has_image = brought.value_or(false);

@@ -94,6 +94,8 @@ TEST_P(RollingUpgrade, R82_an_old_replica_stops_before_what_it_does_not_understa
         fmt::format("outdated, and stops before transaction {}", done->txid.value);
     EXPECT_EQ(b().balance(), before);
     EXPECT_THAT(b().why_unfit(), HasSubstr(stop));
+    EXPECT_TRUE(world().log_contains(stop));
+    EXPECT_TRUE(b().core().stands_still());
     EXPECT_THAT(text_of_error(b().lead()), HasSubstr(stop));
     b().options.skip_transaction = done->txid;
     EXPECT_THAT(text_of_error(try_start(b(), kFirstBuild)),

@@ -1,13 +1,15 @@
 // A program without a schema. Its state is its last transaction, and a call gets its own bytes
 // back. It refuses all writes while the file "paused" exists. The question "mine" gets the lines
 // that begin with its caller's name, and "bytes N" gets that many bytes. The question or call
-// "sleep N" prints itself, and takes that many milliseconds.
+// "sleep N" prints itself, and takes that many milliseconds. While a file "broken" is beside its
+// configuration, it can neither apply nor load.
 #include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <iostream>
 #include <memory>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <utility>
@@ -29,8 +31,12 @@ void sleep_if_asked(const std::string& text) {
 
 class LastTransaction : public varve::StateMachine {
  public:
+  explicit LastTransaction(const std::filesystem::path& configuration)
+      : broken_(configuration.parent_path() / "broken") {}
+
   varve::SchemaInfo schema() const override { return {.name = "last"}; }
   varve::Reply apply(varve::TxId /*txid*/, varve::Bytes transaction) override {
+    if (std::filesystem::exists(broken_)) throw std::runtime_error("it is broken");
     last_.bytes = text_of(transaction);
     return {.code = transaction.size()};
   }
@@ -61,6 +67,7 @@ class LastTransaction : public varve::StateMachine {
     sink.add_section({.id = 1, .name = "last"}, {produce});
   }
   varve::Result<void> load(varve::ImageSource& source) override {
+    if (std::filesystem::exists(broken_)) return varve::fail(varve::ErrorCode::kRefused, "broken");
     reset();
     source.consume(1, [this](std::uint32_t /*chunk*/, const varve::RecordView& records) {
       last_.bytes = text_of(records.record(0));
@@ -76,6 +83,7 @@ class LastTransaction : public varve::StateMachine {
     std::string bytes;
   };
 
+  const std::filesystem::path broken_;
   Last last_;
   varve::SubmitterRule<> rule_{*this, [](auto&, auto) -> varve::Result<void> {
                                  if (std::filesystem::exists("paused"))
@@ -92,7 +100,7 @@ class LastTransaction : public varve::StateMachine {
 
 int main(int argc, char** argv) {  // NOLINT(bugprone-exception-escape): it ends the program
   if (argc != 2) return std::cerr << "usage: plain-server CONFIGURATION\n", 2;
-  LastTransaction state;
+  LastTransaction state(argv[1]);
   const auto ended = varve::Service::run_as_main(argv[1], state);
   if (!ended) return std::cerr << "plain-server: " << ended.error().text() << "\n", 1;
 }
