@@ -34,6 +34,10 @@ struct ProgramVersion @0xe9b2745d03c6f1a8 {  # level 4
   before @1 :UInt32;             # the version until here; 0: the log has no transaction yet
 }
 
+struct FeatureVersion @0xd3a8c5f17e294b60 {  # level 7
+  version @0 :UInt32;            # Varve's rules of this level hold for the transactions after this record
+}
+
 struct Configuration @0xf7b8d2e3a4c51933 {
   txid @0 :UInt64;               # of the record; 0: made at format
   members @1 :List(Member);

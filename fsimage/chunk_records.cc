@@ -22,8 +22,7 @@ bool ChunkRecords::assign(Bytes raw, std::uint32_t records) {
 }
 
 Bytes ChunkRecords::record(std::size_t index) const {
-  CHECK(index < offsets_.size(), index, offsets_.size());
-  const Bytes at = raw_.subspan(offsets_[index]);
+  const Bytes at = raw_.subspan(offsets_.at(index));  // the index may be the program's
   return at.subspan(sizeof(std::uint64_t), load_as<std::uint32_t>(at));
 }
 

@@ -115,11 +115,12 @@ class TimedServiceState final : public ServiceState {
   }
 
   // The expiries that this process has applied. Any thread.
-  unsigned expired() const { return *expired_; }
+  unsigned expired() const { return **expired_; }
 
  private:
-  Transient<std::atomic<unsigned>> expired_{*this, 0U};
-  Timers timers_{*this, "workers", [this](const std::string& /*key*/) { ++*expired_; }};
+  Transient<const std::unique_ptr<std::atomic<unsigned>>> expired_{
+      *this, std::make_unique<std::atomic<unsigned>>()};
+  Timers timers_{*this, "workers", [this](const std::string& /*key*/) { ++**expired_; }};
   Calls<kv_bench::Get> calls_{*this, [this](Call& call, kv_bench::Get::Reader get) {
                                 return Reply{.code = timers_.renew(call, get.getKey()) ? 0U : 1U};
                               }};

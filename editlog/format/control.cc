@@ -132,6 +132,10 @@ Result<ProgramVersion> value_of(schema::ProgramVersion::Reader reader) {
   return ProgramVersion{reader.getVersion(), reader.getBefore()};
 }
 
+Result<FeatureVersion> value_of(schema::FeatureVersion::Reader reader) {
+  return FeatureVersion{reader.getVersion()};
+}
+
 Result<Expiry> value_of(schema::Expiry::Reader reader) {
   Expiry expiry{reader.getSet(), {}};
   for (const auto due : reader.getTimers())
@@ -251,6 +255,13 @@ std::string encode(const ProgramVersion& version) {
   return canonical(builder.asReader());
 }
 
+std::string encode(const FeatureVersion& feature) {
+  capnp::MallocMessageBuilder message;
+  auto builder = message.initRoot<schema::FeatureVersion>();
+  builder.setVersion(feature.version);
+  return canonical(builder.asReader());
+}
+
 std::string encode(const Expiry& expiry) {
   capnp::MallocMessageBuilder message;
   auto builder = message.initRoot<schema::Expiry>();
@@ -298,6 +309,9 @@ Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes) {
 }
 Result<ProgramVersion> decode_program_version(Bytes bytes) {
   return decode<schema::ProgramVersion, ProgramVersion>(bytes, "program version");
+}
+Result<FeatureVersion> decode_feature_version(Bytes bytes) {
+  return decode<schema::FeatureVersion, FeatureVersion>(bytes, "feature version");
 }
 Result<Expiry> decode_expiry(Bytes bytes) {
   return decode<schema::Expiry, Expiry>(bytes, "timer expiry");

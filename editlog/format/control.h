@@ -82,6 +82,11 @@ struct ProgramVersion {
   bool operator==(const ProgramVersion&) const = default;
 };
 
+// The transactions after this record get Varve's results of this level (R151). Needs level 7.
+struct FeatureVersion {
+  std::uint32_t version = 0;
+};
+
 // Each replica removes these timers, and calls the function of their set (R109). Needs level 5.
 struct Expiry {
   struct Due {
@@ -120,6 +125,7 @@ std::string encode(const EpochStart& start);
 std::string encode(const Skip& skip);
 std::string encode(const CheckpointMark& mark);
 std::string encode(const ProgramVersion& version);
+std::string encode(const FeatureVersion& feature);
 std::string encode(const Expiry& expiry);
 std::string encode(const Checksums& checksums);
 
@@ -131,6 +137,7 @@ Result<EpochStart> decode_epoch_start(Bytes bytes);
 Result<Skip> decode_skip(Bytes bytes);
 Result<CheckpointMark> decode_checkpoint_mark(Bytes bytes);
 Result<ProgramVersion> decode_program_version(Bytes bytes);
+Result<FeatureVersion> decode_feature_version(Bytes bytes);
 Result<Expiry> decode_expiry(Bytes bytes);
 Result<Checksums> decode_checksums(Bytes bytes);
 

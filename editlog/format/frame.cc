@@ -12,7 +12,7 @@ namespace {
 
 // A later version has more kinds and flags, in logs of a higher level (log_level.h).
 bool is_of_later_version(const FrameHeader& header) {
-  return header.layout > kFrameLayout || header.frame_kind() > FrameKind::kChecksums ||
+  return header.layout > kFrameLayout || header.frame_kind() > FrameKind::kFeatureVersion ||
          (header.flags & ~(kFrameFlagRoll | kFrameFlagNames)) != 0;
 }
 

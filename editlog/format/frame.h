@@ -38,6 +38,7 @@ enum class FrameKind : std::uint8_t {
   kProgramVersion = 7,  // level 4: the user's program changes its rules (control.capnp)
   kExpiry = 8,          // level 5: timers of the program are due (control.capnp)
   kChecksums = 9,       // level 6: the leader's state, for comparison (control.capnp)
+  kFeatureVersion = 10,  // level 7: the rules of a higher level begin (control.capnp)
 };
 
 // The user's code runs for such a frame.

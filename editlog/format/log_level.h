@@ -17,6 +17,8 @@ namespace varve {
 inline constexpr std::uint32_t kBallotLevel = 3;
 // Brings checksums, the names of submitters, and the new rules of the maps.
 inline constexpr std::uint32_t kChecksumLevel = 6;
+// Brings the rules by which a loop sees present values in Java, and a page keeps its answers.
+inline constexpr std::uint32_t kLoopLevel = 7;
 // Each release that may run beside this one reads this level. A leader raises an older log to it
 // when its term begins.
 inline constexpr std::uint32_t kBaseLevel = kChecksumLevel;

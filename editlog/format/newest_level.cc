@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return kChecksumLevel;
+  return kLoopLevel;
 }
 
 }  // namespace varve

@@ -382,6 +382,7 @@ struct Tour : varve::RecordState<Edit> {
     check(names(by_size.all()) == "b d c a");
     check(names(by_size.equal_to(10U)) == "b d");
     check(names(by_size.all().reversed().first(1)) == "a");  // the largest file
+    check(names(by_size.from(15U).first(1)) == "c");         // the smallest of at least 15
     check(names(by_size.all().after({10, {"ann", "b"}})) == "d c a");
   }
 

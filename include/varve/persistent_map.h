@@ -52,7 +52,8 @@ class MapView {
   bool empty() const { return root_ == nullptr; }
   bool contains(const Key& key) const { return static_cast<bool>(find(key)); }
 
-  // A pointer to the value, or null. In a map of Bytes: std::optional<Bytes>.
+  // Like a pointer to the value, or null. In a map of Bytes: like a std::optional<Bytes>. See
+  // varve/find_result.h.
   typename detail::Cell<Value>::Found find(const Key& key) const {
     const detail::TreePlace place = place_in_map(key);
     if (!place.is_found) return {};

@@ -47,6 +47,13 @@ struct Answer {
 // if the query has not asked for the name. Throws std::logic_error on any other thread.
 const std::string& caller_of_query();
 
+using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
+
+// For query() and for the function of a call: the wall clock of this replica when it began to
+// answer. A watch whose query asks for the time runs again each second. Throws std::logic_error on
+// any other thread.
+WallTime query_time();
+
 // The function must neither block nor throw.
 using QueryCompletion = std::function<void(Result<Answer>)>;
 

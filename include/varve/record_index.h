@@ -16,6 +16,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <ranges>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 
@@ -31,7 +33,7 @@ namespace varve {
 // may return a std::optional, and leave a record out by nullopt. If the function throws, the map
 // and its indexes stay as they were.
 template <typename Map, auto key_of>
-class IndexedRecords {
+class IndexedRecords : detail::HidesSizeOfKj {
   using InIndex = detail::KeyInIndex<
       std::decay_t<std::invoke_result_t<decltype(key_of), typename Map::Reader>>>;
 
@@ -43,20 +45,36 @@ class IndexedRecords {
   static_assert(detail::kIsOwningKey<Key>,
                 "the key points into its record: give it a std::string for each text");
 
-  // As the functions of a map.
-  Ranged all() const { return Ranged(record_source_); }
-  Ranged equal_to(const auto&... parts) const {
-    Ranged range(record_source_);
+  // As the constant and the functions of a map.
+  static constexpr bool kIsLiveMap = false;
+  template <typename Self>
+  auto all(this const Self& self) {
+    return RecordRange<Reader, Entry, detail::NoValue, Self::kIsLiveMap>(self.record_source_);
+  }
+  auto equal_to(this const auto& self, const auto&... parts) {
+    auto range = self.all();
     detail::narrow_to<Key, false>(range.state_, parts...);
     return range;
   }
-  Ranged starting_with(const auto&... parts) const {
-    Ranged range(record_source_);
+  auto starting_with(this const auto& self, const auto&... parts) {
+    auto range = self.all();
     detail::narrow_to<Key, true>(range.state_, parts...);
     return range;
   }
+  // From the first record whose key, or its leading parts, are not smaller, up to the end. For a
+  // best fit: by_free_cores.from(needed).first(1).
+  auto from(this const auto& self, const auto&... parts) {
+    auto range = self.equal_to(parts...);
+    range.state_.extend_to_end();
+    return range;
+  }
+  auto from(this const auto& self, const Key& key) requires detail::HasParts<Key> {
+    auto range = std::apply([&](const auto&... parts) { return self.equal_to(parts...); }, key);
+    range.state_.extend_to_end();
+    return range;
+  }
   std::size_t size() const { return all().size(); }
-  auto begin() const { return all().begin(); }
+  auto begin(this const auto& self) { return self.all().begin(); }
   std::default_sentinel_t end() const { return {}; }
 
  protected:
@@ -78,6 +96,7 @@ class RecordIndex final : public IndexedRecords<Map, key_of> {
   using typename Indexed::Entry;
   using typename Indexed::Key;
   using typename Indexed::Reader;
+  static constexpr bool kIsLiveMap = true;
 
   // Declare an index after its map, as a member of the same state.
   explicit RecordIndex(Map& map)
@@ -85,6 +104,7 @@ class RecordIndex final : public IndexedRecords<Map, key_of> {
             map.map_.add_index({detail::key_of_record<Reader, key_of, Indexed::InIndex::give>,
                                 detail::sample_of_key<Key>(), detail::FrozenAs<Indexed>::make})),
         map_(map.map_) {
+    static_assert(sizeof(*this) == 12 * sizeof(end_));
     detail::note_member(map_.machine(), *this);
   }
 
@@ -96,6 +116,11 @@ class RecordIndex final : public IndexedRecords<Map, key_of> {
 
  private:
   const detail::MapOfRecords& map_;
+  detail::EndOfMember<12> end_;
 };
 
 }  // namespace varve
+
+// As for a live RecordRange.
+template <typename Map, auto key_of>
+inline constexpr bool std::ranges::disable_sized_range<varve::RecordIndex<Map, key_of>> = true;

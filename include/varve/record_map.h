@@ -11,11 +11,13 @@
 // A change that throws, in its function or in a key function, changes nothing.
 //
 // Owns:    the records, each in canonical form: equal states give equal images.
-// Threads: the state machine's ("varve-loop"); in() gives frozen records to any thread.
+// Threads: the state machine's ("varve-loop"); on others the map throws std::logic_error. in()
+//          gives frozen records to any thread.
 #pragma once
 
 #include <capnp/any.h>
 
+#include <ranges>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -40,6 +42,7 @@ class RecordMap final : public Records<Record, key_of> {
   using Builder = typename Record::Builder;
   using All = Records<Record, key_of>;
   using Key = typename Records<Record, key_of>::Key;
+  static constexpr bool kIsLiveMap = true;
 
   // `state`: the RecordState that has this map as a member. `name`: in images and for viewers. An
   // image is loaded by the names of its maps, so a name stays as it is. A new map is empty after
@@ -50,7 +53,17 @@ class RecordMap final : public Records<Record, key_of> {
              {All::key_function(), detail::sample_of_key<Key>(), detail::FrozenAs<All>::make},
              std::is_same_v<Key, detail::OnlyKey>) {
     this->record_source_ = map_.source();
-    detail::note_bytes(detail::machine_of(state), detail::ObjectBytes::of(*this));
+    static_assert(sizeof(*this) == 12 * sizeof(end_));
+    detail::note_member(detail::machine_of(state), *this);
+  }
+
+  // As those of Records, with the iterators of a live map.
+  template <detail::NoWholeNumber = Key>
+  auto from(const Key& key) const {
+    return this->template from_parts<true>(detail::parts_of_key(key));
+  }
+  auto from(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+    return this->template from_parts<true>(key.parts);
   }
 
   // Inserts a copy of the record, or replaces the one with the same key.
@@ -103,6 +116,11 @@ class RecordMap final : public Records<Record, key_of> {
   friend class detail::TimerSet;
 
   detail::MapOfRecords map_;
+  detail::EndOfMember<12> end_;
 };
 
 }  // namespace varve
+
+// As for a live RecordRange.
+template <typename Record, auto key_of>
+inline constexpr bool std::ranges::disable_sized_range<varve::RecordMap<Record, key_of>> = true;

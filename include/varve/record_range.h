@@ -10,7 +10,9 @@
 // that the range had when the loop began, once, if that record is still in the range. Finding the
 // ends of a range takes as long as finding a key.
 //
-// A range is a std::ranges::forward_range, so the algorithms and views of std::ranges take it.
+// The algorithms and adaptors of std::ranges take a range. A range of a frozen map is a
+// forward_range. A range of a live map is an input_range of unknown size. So each adaptor passes
+// once over the records, and stays right when the loop changes the map.
 #pragma once
 
 #include <concepts>
@@ -28,17 +30,37 @@
 
 namespace varve {
 
-template <typename Reader, typename Key, typename Value>
+namespace detail {
+template <bool kIsLive>
+using IteratorKind =
+    std::conditional_t<kIsLive, std::input_iterator_tag, std::forward_iterator_tag>;
+
+template <typename T>
+concept AnyViewOfRanges = std::ranges::view<std::remove_cvref_t<T>>;
+
+// kj::size() takes any argument, so std::ranges would believe that each view of texts has a size.
+// As a base class of the view's range, this class brings a better overload, which says no.
+struct HidesSizeOfKj {
+  template <AnyViewOfRanges View>
+  friend void size(View&&) = delete;
+};
+}  // namespace detail
+
+template <typename Reader, typename Key, typename Value, bool kIsLive = false>
 class RecordsAfter;
 
-template <typename Reader, typename Key, typename Value>
-class RecordRange {
-  using After = RecordsAfter<Reader, Key, Value>;
+template <typename Reader, typename Key, typename Value, bool kIsLive = false>
+class RecordRange : detail::HidesSizeOfKj {
+  using After = RecordsAfter<Reader, Key, Value, kIsLive>;
   static constexpr bool kIsOfIndex = std::is_same_v<Value, detail::NoValue> && requires(Key key) {
     key.second;
   };
 
  public:
+  // So that one function can take the ranges of a live map and of a view.
+  RecordRange(const RecordRange<Reader, Key, Value, !kIsLive>& other)  // NOLINT(*-explicit-*)
+      : state_(other.state_) {}
+
   // Only the records after this key, which need not exist. The key of an index is a pair: its own
   // key, and the map's key.
   template <detail::NoWholeNumber = Key>
@@ -77,17 +99,19 @@ class RecordRange {
     return page;
   }
 
+  // After a loop over a page of first(), these three give their answers from before that loop. When
+  // the program asks again after a further change of the map, the page looks anew. A page whose
+  // size() was asked before and after a loop that changed it throws at a further loop.
   std::size_t size() const { return state_.size(); }
   bool empty() const { return state_.empty(); }
-  // Whether first() has left records out. The first answer after a loop is that from before the
-  // loop, unless the program has asked before the loop too.
+  // Whether first() has left records out.
   bool has_more() const { return state_.has_more(); }
 
   class Iterator {
    public:
-    using value_type = Reader;                           // NOLINT(*-identifier-naming)
-    using difference_type = std::ptrdiff_t;              // NOLINT(*-identifier-naming)
-    using iterator_concept = std::forward_iterator_tag;  // NOLINT(*-identifier-naming)
+    using value_type = Reader;                               // NOLINT(*-identifier-naming)
+    using difference_type = std::ptrdiff_t;                  // NOLINT(*-identifier-naming)
+    using iterator_concept = detail::IteratorKind<kIsLive>;  // NOLINT(*-identifier-naming)
 
     Iterator() = default;  // at the end
 
@@ -114,6 +138,7 @@ class RecordRange {
   friend class Records;
   template <typename, auto>
   friend class IndexedRecords;
+  friend class RecordRange<Reader, Key, Value, !kIsLive>;
   explicit RecordRange(const detail::RecordSource& source) : state_(source) {}
 
   static detail::KeyParts parts_of(const Key& key) {
@@ -144,9 +169,9 @@ class RecordRange {
 };
 
 // The result of after(). Its pages would never advance after reversed().
-template <typename Reader, typename Key, typename Value>
-class RecordsAfter : public RecordRange<Reader, Key, Value> {
-  using Range = RecordRange<Reader, Key, Value>;
+template <typename Reader, typename Key, typename Value, bool kIsLive>
+class RecordsAfter : public RecordRange<Reader, Key, Value, kIsLive> {
+  using Range = RecordRange<Reader, Key, Value, kIsLive>;
 
  public:
   explicit RecordsAfter(const Range& range) : Range(range) {}
@@ -168,8 +193,8 @@ template <typename Range, typename Builder, typename List>
 List copy_to_list(Range&& range, std::type_identity_t<Builder> parent,
                   List (Builder::*init)(unsigned)) {
   unsigned count = 0;
-  if constexpr (requires { range.size(); })
-    count = static_cast<unsigned>(range.size());
+  if constexpr (std::ranges::sized_range<Range> && std::ranges::forward_range<Range>)
+    count = static_cast<unsigned>(std::ranges::size(range));
   else
     for (auto at = range.begin(); at != range.end(); ++at) ++count;
   List list = (parent.*init)(count);
@@ -185,9 +210,16 @@ List copy_to_list(Range&& range, std::type_identity_t<Builder> parent,
 }  // namespace varve
 
 // An iterator has a copy of its range, so it may outlive that range.
+template <typename Reader, typename Key, typename Value, bool kIsLive>
+inline constexpr bool
+    std::ranges::enable_borrowed_range<varve::RecordRange<Reader, Key, Value, kIsLive>> = true;
+template <typename Reader, typename Key, typename Value, bool kIsLive>
+inline constexpr bool
+    std::ranges::enable_borrowed_range<varve::RecordsAfter<Reader, Key, Value, kIsLive>> = true;
+// A loop may erase records ahead, and a view that had counted them would pass the end.
 template <typename Reader, typename Key, typename Value>
-inline constexpr bool std::ranges::enable_borrowed_range<varve::RecordRange<Reader, Key, Value>> =
-    true;
+inline constexpr bool
+    std::ranges::disable_sized_range<varve::RecordRange<Reader, Key, Value, true>> = true;
 template <typename Reader, typename Key, typename Value>
-inline constexpr bool std::ranges::enable_borrowed_range<varve::RecordsAfter<Reader, Key, Value>> =
-    true;
+inline constexpr bool
+    std::ranges::disable_sized_range<varve::RecordsAfter<Reader, Key, Value, true>> = true;

@@ -122,12 +122,13 @@ class RecordQueries : public RecordMaps {
 // Threads: as StateMachine says. Only maps, values (varve/record_value.h) and timers are in the
 // image, so a start refuses any other member unless it is a Transient (varve/transient.h). Varve
 // loads or clears the maps before it calls your finish_load() or reset(), which need not call its
-// base class. So other threads must read a view, and not the live maps. Put the records of a new
-// state in reset(). A start refuses records of the constructor.
+// base class. Put the records of a new state in reset(). A start refuses records of the
+// constructor.
 //
 // While an engine has the state, only apply(), upgrade(), the function of a timer, reset() and a
-// load may change it, also by threads of their own. A change at any other time throws
-// std::logic_error. So does each change in a query, a call, active() or standby().
+// load may change it, also by threads that they have started. Beside those, only inspect() and
+// completions may read the live maps. Any other use throws std::logic_error, as in a query, a call,
+// validate(), active() or a thread of the program. Those read a view.
 template <typename Transaction, typename Query = void, typename Answer = void>
 class RecordState
     : public std::conditional_t<std::is_void_v<Query>, RecordMaps, RecordQueries<Query, Answer>> {

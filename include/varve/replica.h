@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "varve/engine.h"
+#include "varve/find_result.h"
 #include "varve/query.h"
 
 namespace varve {
@@ -185,24 +186,34 @@ struct ReplicaOptions {
 // takes memory of its own for as long as a View is held.
 class View {
  public:
+  // A std::shared_ptr whose * and -> throw std::logic_error when it is null.
+  struct StatePointer : std::shared_ptr<const StateView> {
+    const StateView& operator*() const { return *operator->(); }
+    const StateView* operator->() const {
+      if (get() == nullptr) detail::throw_logic_error("this varve::View has no state");
+      return get();
+    }
+  };
+
   View() = default;
-  View(TxId txid, std::shared_ptr<const StateView> state) : txid_(txid), state_(std::move(state)) {}
+  View(TxId txid, std::shared_ptr<const StateView> state) : txid_(txid), state_{std::move(state)} {}
 
   TxId txid() const { return txid_; }
-  // `State` is the class of what StateMachine::freeze() returns. There is always a state, but at a
-  // replica that was started with Options::skip_transaction and has not led yet.
+  // `State` is the class of what StateMachine::freeze() returns; another class throws
+  // std::bad_cast. There is always a state, but at a replica that was started with
+  // Options::skip_transaction and has not led yet.
   template <typename State>
   const State& as() const {
-    return static_cast<const State&>(*state_);
+    return dynamic_cast<const State&>(*state_);
   }
-  const std::shared_ptr<const StateView>& state() const { return state_; }
+  const StatePointer& state() const { return state_; }
 
  private:
   friend detail::StateFacts& facts_of_state_in(View& view) { return view.facts_of_state_; }
   friend detail::StateFacts facts_of_state_in(const View& view) { return view.facts_of_state_; }
 
   TxId txid_;
-  std::shared_ptr<const StateView> state_;
+  StatePointer state_;
   detail::StateFacts facts_of_state_;
 };
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -137,7 +138,7 @@ class StateMachine {
   // The version in force at this place of the log, also in a replay and in load(). Any thread. In a
   // query or a call it is that of the view. If save() needs it, let freeze() put it into the view.
   std::uint32_t version() const {
-    if (const auto* view = detail::MachineHooks::facts_of_view(*this, false)) return view->version;
+    if (const auto* view = detail::MachineHooks::facts_of_view(*this)) return view->version;
     return std::atomic_ref(version_in_force_).load(std::memory_order_relaxed);
   }
 
@@ -178,9 +179,19 @@ inline detail::MachineHooks& detail::MachineHooks::of(const StateMachine& machin
   return machine.hooks_of_varve_;
 }
 
+// For a factory whose callers see only a base class. A start checks the members of a RecordState,
+// so it needs either the program's own class, or a state that this function has made.
+template <std::derived_from<StateMachine> State, typename... Arguments>
+std::unique_ptr<State> make_state(Arguments&&... arguments) {
+  auto state = std::make_unique<State>(std::forward<Arguments>(arguments)...);
+  [[maybe_unused]] const detail::SizedState sized(*state);
+  return state;
+}
+
 // For apply(): the name in the certificate of the transaction's submitter, as the log has it. The
-// name is empty without TLS, for a replica's own process, for an expiry, in a query, and in the
-// replay of a log from before feature version 6.
+// name is empty without TLS, for a replica's own process, for an expiry, and in the replay of a log
+// from before feature version 6. Outside apply() it throws std::logic_error: a query has
+// caller_of_query(), and a SubmitterRule refuses by name before the log.
 std::string submitter_of(const StateMachine& machine);
 
 }  // namespace varve

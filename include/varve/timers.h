@@ -19,23 +19,18 @@
 #include <string_view>
 #include <vector>
 
+#include "varve/query.h"
 #include "varve/record_state.h"
 
 namespace varve {
 
 class Call;
 
-using WallTime = std::chrono::sys_time<std::chrono::microseconds>;
-
 // For apply(), upgrade() and the function of a timer: the leader's wall clock when it wrote this
 // transaction. The result is equal on each replica and at each replay. A wall clock can step, so
-// use the result for stamps, and timers for durations. In a query or a call the result is the time
-// of the view's last transaction, so it is not the current time.
-inline WallTime transaction_time(const StateMachine& machine) {
-  const detail::StateFacts* const view = detail::MachineHooks::facts_of_view(machine, true);
-  return WallTime(std::chrono::microseconds(
-      view != nullptr ? view->wall_us : detail::MachineHooks::of(machine).wall_us));
-}
+// use the result for stamps, and timers for durations. Outside a transaction or a load it throws
+// std::logic_error: a query and a call have query_time() of varve/query.h.
+WallTime transaction_time(const StateMachine& machine);
 
 // A set of timers with one function. A key has at most one timer.
 //
@@ -112,6 +107,7 @@ class Timers {
 
  private:
   const std::unique_ptr<detail::TimerSet> set_;
+  [[maybe_unused]] detail::EndOfMember<2> end_;
 };
 
 }  // namespace varve

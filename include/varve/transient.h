@@ -4,42 +4,117 @@
 //   varve::Transient<const int> limit{*this, 500};
 //   varve::Transient<std::set<std::string>> owners{*this};
 //
-//   void reset() override { owners->clear(); }
-//   varve::Result<void> finish_load() override { ... owners->insert(...) for each record ... }
+//   if (owners->contains(name)) ...   // * and -> give a constant
+//   owners.change().insert(name);
+//   varve::Result<void> finish_load() override { ... owners.change().insert(...) for each record }
 //
-// When Varve undoes a transaction that had write access to such a member, it calls reset() and then
-// finish_load(), and keeps the maps as they were. A const T never causes those calls.
+// A Transient belongs to the log once apply(), reset() or finish_load() has called its change():
+//
+// - A load, and the undo of a transaction that has called change(), rebuild the value. Varve gives
+//   it the value of its constructor again, and calls reset() and finish_load(). If reset() has put
+//   records, Varve restores the value again before finish_load(), which will count those records.
+//   That needs arguments that can be copied; otherwise reset() must clear the value.
+// - It has the threads of a live map. In a query, or on another thread, it throws std::logic_error.
+//
+// To share an object with other threads, such as a counter for your metrics, use
+// Transient<const std::unique_ptr<T>>. Varve neither guards nor rebuilds that object.
 #pragma once
 
 #include <atomic>
+#include <concepts>
+#include <functional>
+#include <memory>
 #include <type_traits>
 #include <utility>
 
 #include "varve/state_machine.h"
 
 namespace varve {
+namespace detail {
+
+class MapSet;
+
+// The part of a Transient that does not depend on its type.
+class TransientGuard {
+ public:
+  // `restore` may be empty.
+  TransientGuard(const StateMachine& state, std::function<void()> restore);
+  TransientGuard(const TransientGuard&) = delete;
+
+  void begin_read() const {
+    if (belongs_to_log_.load(std::memory_order_relaxed)) check_thread();
+  }
+  void begin_change();
+  void restore() const;
+
+ private:
+  void check_thread() const;
+
+  const StateMachine& state_;
+  const MapSet* const maps_;  // null: the state is no RecordState
+  const std::function<void()> restore_;
+  std::atomic<bool> belongs_to_log_ = false;
+};
+
+template <typename T>
+concept IsLock = requires(T& lock) {
+  lock.lock();
+  lock.unlock();
+};
+
+template <typename T>
+concept IsPointer = std::is_pointer_v<T> || requires {
+  typename T::element_type;
+};
+
+}  // namespace detail
 
 template <typename T>
 class Transient {
+  // A lock holds no state, so each thread may take it without change().
+  using Shown = std::conditional_t<detail::IsLock<T>, T, const T>;
+
  public:
   template <typename... Arguments>
   explicit Transient(const StateMachine& state, Arguments&&... arguments)
-      : hooks_(detail::MachineHooks::of(state)), value_(std::forward<Arguments>(arguments)...) {
+      : guard_(state, restorer(arguments...)), value_(std::forward<Arguments>(arguments)...) {
     detail::note_member(state, *this);
   }
   Transient(const Transient&) = delete;
 
-  T& operator*() {
-    if constexpr (!std::is_const_v<T>)
-      std::atomic_ref(hooks_.has_touched_transient).store(true, std::memory_order_relaxed);
-    return value_;
+  Shown& operator*() const { return guard_.begin_read(), const_cast<Shown&>(value_); }
+  Shown* operator->() const { return std::addressof(**this); }
+  T& change() requires(!std::is_const_v<T>) { return guard_.begin_change(), value_; }
+
+  // A constant pointer still lets the program change its object, and an undo would not notice.
+  void operator*() requires(detail::IsPointer<T> && !std::is_const_v<T>) {
+    static_assert(
+        sizeof(T) == 0,
+        "if the object follows from the maps, let the Transient hold it without a "
+        "pointer; otherwise declare the pointer const: Transient<const std::unique_ptr<T>>");
   }
-  T* operator->() { return __builtin_addressof(**this); }
-  const T& operator*() const { return value_; }
-  const T* operator->() const { return __builtin_addressof(value_); }
+  void operator->() requires(detail::IsPointer<T> && !std::is_const_v<T>) { **this; }
 
  private:
-  detail::MachineHooks& hooks_;
+  template <typename... Arguments>
+  std::function<void()> restorer(const Arguments&... arguments) {
+    constexpr bool kCanRepeat = !std::is_const_v<T> &&
+                                (std::copy_constructible<std::decay_t<const Arguments>> && ...) &&
+                                std::constructible_from<T, const Arguments&...>;
+    if constexpr (kCanRepeat && std::is_move_assignable_v<T>) {
+      return [this, ... kept = arguments] { value_ = construct(kept...); };
+    } else if constexpr (kCanRepeat && std::is_nothrow_constructible_v<T, const Arguments&...>) {
+      return [this, ... kept = arguments] {
+        std::destroy_at(std::addressof(value_));
+        std::construct_at(std::addressof(value_), kept...);
+      };
+    } else {
+      return nullptr;
+    }
+  }
+  static T construct(const auto&... arguments) { return T(arguments...); }
+
+  detail::TransientGuard guard_;
   T value_;
 };
 

@@ -121,7 +121,7 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.lineage = begun->lineage;
     request.start = begun->start;
   } else {
-    configuration.level = kChecksumLevel;
+    configuration.level = kLoopLevel;
     for (const Host& host : hosts)
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});

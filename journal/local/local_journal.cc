@@ -24,7 +24,7 @@ SlotState new_log(Random& random) {
   state.namespace_id = random.uuid();
   state.disk_id = random.uuid();
   Configuration configuration;
-  configuration.level = kChecksumLevel;
+  configuration.level = kLoopLevel;
   configuration.members.push_back(Member{state.disk_id, "", MemberRole::kVoter});
   state.start.configuration = encode(configuration);
   state.start.position.digest =

@@ -116,7 +116,7 @@ SharedDirectory::SharedDirectory(Seams seams, kj::Own<Directory> home, kj::Own<S
                                  VersionFile version)
     : seams_(seams), home_(kj::mv(home)), epochs_(kj::mv(epochs)), version_(version) {
   Configuration configuration;
-  configuration.level = kChecksumLevel;
+  configuration.level = kLoopLevel;
   configuration.members.push_back(Member{version_.disk_id, "", MemberRole::kVoter});
   configuration_ = encode(configuration);
 }

@@ -135,9 +135,14 @@ Result<void> LoopReplica::advance_test_clock(std::chrono::milliseconds by) {
   return ask<void>("advance_test_clock", [this, by]() -> kj::Promise<Result<void>> {
     if (replica_->status().role != Status::Role::kActive)
       return Result<void>(fail(ErrorCode::kNotActive, "only the leader counts timers"));
-    if (move_wall_clock(by)) return core().advance_timers(by);
-    return Result<void>(
-        fail(ErrorCode::kInvalidArgument, "only the clock of a memory: journal can be moved"));
+    if (!move_wall_clock(by))
+      return Result<void>(
+          fail(ErrorCode::kInvalidArgument, "only the clock of a memory: journal can be moved"));
+    return core().advance_timers(by).then([this](Result<void> advanced) {
+      // As after a completion, the next view() must show the expiries (R160).
+      if (advanced) core().shows(replica_->status().applied);
+      return advanced;
+    });
   });
 }
 

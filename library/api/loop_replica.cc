@@ -23,6 +23,7 @@
 #include "library/replica/query_threads.h"
 #include "library/replica/reign_door.h"
 #include "library/state/apply_scope.h"
+#include "library/state/member_check.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/state_machine.h"
@@ -87,6 +88,7 @@ Result<std::unique_ptr<LoopReplica>> LoopReplica::start_with(Options options, Re
                                                              const std::stop_token& cancel) {
   if (options.writer_name.empty()) options.writer_name = roles.name;
   TRY(check_options(options));
+  TRY(check_members(machine));
   if (options.store_lease.count() == 0) options.store_lease = options.election_timeout;
   TRY(place_in_memory(options));
   ASSIGN_OR_RETURN(JournalUrl url, parse_journal_url(options.journal));

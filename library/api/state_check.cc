@@ -1,6 +1,7 @@
 #include "varve/state_check.h"
 
 #include <fmt/format.h>
+#include <kj/common.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -16,10 +17,12 @@
 #include "library/records/residue_scope.h"
 #include "library/state/apply_failure.h"
 #include "library/state/apply_scope.h"
+#include "library/state/member_check.h"
 #include "library/state/program_state.h"
 #include "library/state/record_tap.h"
 #include "library/state/timer_set.h"
 #include "library/state/validation.h"
+#include "varve/detail/call_hooks.h"
 
 namespace varve {
 namespace {
@@ -27,6 +30,8 @@ namespace {
 // Small, so that a test's state has several chunks.
 constexpr std::size_t kCheckedChunkBytes = 256;
 constexpr std::size_t kShownBytesMax = 100;
+// Also the time of each query, because the answers of a view are compared later.
+constexpr std::uint64_t kCheckBeginsAtUs = 1'700'000'000'000'000;
 
 // A copy on the heap has the alignment that Varve guarantees for transactions and records.
 using AlignedCopy = std::vector<std::byte>;
@@ -137,28 +142,38 @@ class MachineCheck {
 
   TxId txid() const { return txid_; }
 
-  Result<void> run(const std::vector<std::string>& transactions) {
+  Result<void> run(const std::vector<CheckedTransaction>& transactions) {
     first_ = started();
     if (auto* const maps = dynamic_cast<RecordMaps*>(first_.get()))
       TRY(detail::MapSet::of(*maps).check_constructor());
     replaying_ = started();
     reused_ = started();
     TRY(check_program(*first_));
+    TRY(check_members(*first_));
     ASSIGN_OR_RETURN(empty_, facts_of(*first_));
     const auto gatekeeper = started();
     ProgramState program(*gatekeeper);
     program.reset();
     const ResidueScope residue(first_->keeps_unknown_fields() ? Residue::kKept : Residue::kCleared);
-    for (const std::string& transaction : transactions) {
-      const AlignedCopy bytes = aligned_copy(as_bytes(transaction));
-      if (why_invalid(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)))
+    for (const CheckedTransaction& transaction : transactions) {
+      const AlignedCopy bytes = aligned_copy(as_bytes(transaction.bytes));
+      if (why_invalid(*first_, bytes) || (program.gate() && program.gate()->refusal_of(bytes)) ||
+          !may_submit(transaction.submitter, bytes))
         continue;
       TRY(step([&](StateMachine& machine) {
         const ApplyScope applying(machine, txid_);
+        detail::MachineHooks::of(machine).submitter = transaction.submitter;
+        KJ_DEFER(detail::MachineHooks::of(machine).submitter = {});
         return machine.apply(txid_, bytes);
       }));
     }
-    if (txid_.value == 0) return fail(ErrorCode::kRefused, "no transaction has passed validate()");
+    if (txid_.value == 0)
+      return fail(ErrorCode::kRefused,
+                  "no transaction has passed validate() and the SubmitterRule");
+    if (!has_changed_)
+      return fail(ErrorCode::kRefused,
+                  "no transaction has changed the state, so the check has tested nothing; if "
+                  "apply() asks for submitter_of(), give a name: {\"ann\", transaction}");
     TRY(expire_all());
     const auto loaded = started();
     return load_first_into(*loaded, "load() does not restore what save() gave");
@@ -172,10 +187,17 @@ class MachineCheck {
     std::unique_ptr<StateMachine> machine = make_();
     ProgramState program(*machine);
     program.reset();
-    program.facts().begin_new_rules();
+    program.facts().raise_level(newest_level());
     program.take(ProgramVersion{program.versions().newest, 0});
     reset_state_of(*machine);
     return machine;
+  }
+
+  bool may_submit(const std::string& submitter, Bytes transaction) const {
+    const detail::SubmitterHook* const rule = detail::MachineHooks::of(*first_).submitters;
+    if (rule == nullptr || submitter.empty()) return true;
+    const QueryScope scope(*first_);
+    return rule->check(submitter, transaction).has_value();
   }
 
   // The second round takes the timers that expiries have set. A periodic one would never end.
@@ -204,7 +226,7 @@ class MachineCheck {
   Reply apply_to(StateMachine& machine, const Change& change) const {
     detail::MachineHooks& hooks = detail::MachineHooks::of(machine);
     hooks.txid = txid_;
-    hooks.wall_us = (1'700'000'000 + txid_.value) * 1'000'000;
+    hooks.wall_us = kCheckBeginsAtUs + (txid_.value * 1'000'000);
     return change(machine);
   }
 
@@ -223,6 +245,11 @@ class MachineCheck {
     const Reply reply = apply_to(*first_, transaction);
     ASSIGN_OR_RETURN(const Facts later, facts_of(*first_, image_view, *view));
     TRY(expect_same(frozen, later, "a frozen view changes with the state"));
+    if (!has_changed_) {
+      ASSIGN_OR_RETURN(const Facts now,
+                       facts_of(*first_, first_->freeze_for_image(), *first_->freeze()));
+      has_changed_ = now != frozen;
+    }
 
     TRY(follow(*replaying_, transaction, reply, "apply() is not deterministic"));
     TRY(follow(*loaded, transaction, reply,
@@ -266,7 +293,7 @@ class MachineCheck {
     ASSIGN_OR_RETURN(const SavedState saved, SavedState::of(machine, image_view, txid_));
     Facts facts = saved.sorted_records();
     const std::string nobody;
-    QueryScope scope(machine, view, {machine.version()}, nobody);
+    QueryScope scope(machine, view, {machine.version()}, nobody, kCheckBeginsAtUs);
     for (std::size_t i = 0; i < questions_.size(); ++i)
       facts.push_back(fmt::format("answer {}: {}", i + 1, answer_of(machine, view, questions_[i])));
     if (scope.mistake()) return fail(ErrorCode::kRefused, "a query is wrong: " + *scope.mistake());
@@ -288,14 +315,15 @@ class MachineCheck {
   std::unique_ptr<StateMachine> replaying_;
   std::unique_ptr<StateMachine> reused_;
   Facts empty_;
+  bool has_changed_ = false;  // by some transaction so far
   TxId txid_;
 };
 
 }  // namespace
 
-Result<void> check_state_machine(const MachineMaker& make,
-                                 const std::vector<std::string>& transactions,
-                                 const std::vector<std::string>& questions) {
+Result<void> detail::check_machine(const MachineMaker& make,
+                                   const std::vector<CheckedTransaction>& transactions,
+                                   const std::vector<std::string>& questions) {
   MachineCheck check(make, questions);
   Result<void> checked;
   try {

@@ -101,7 +101,7 @@ Result<Reply> CallRunner::run(const View& view, const Query& query) {
   if (term == nullptr) return not_called();
   const CallWaits::Scope running(waits_);
   Call call(query.caller, view, *term);
-  QueryScope scope(machine_, *view.state(), facts_of_state_in(view), query.caller);
+  QueryScope scope(machine_, *view.state(), facts_of_state_in(view), query.caller, query.wall_us);
   const auto answer = [&] { return calls->answer(call, as_bytes(query.question)); };
   Result<Reply> reply = reply_of("call", std::cref(answer));
   if (scope.mistake()) return refusal_by_program("call", *scope.mistake());

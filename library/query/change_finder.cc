@@ -214,9 +214,11 @@ Task<void> ChangeFinder::run_rounds() {
     } else if (view_.state() != nullptr && state_.is_loading()) {
       view_ = {};  // or both states would be in memory
       co_await round();
-    } else if (admitted_.empty() &&
+    } else if (admitted_.empty() && !is_time_due() &&
                (view_.state() == nullptr || view_.txid() >= state_.applied())) {
-      co_await news_.wait().exclusiveJoin(state_.when_applied());
+      kj::Promise<void> news = news_.wait().exclusiveJoin(state_.when_applied());
+      if (time_due_at_) news = news.exclusiveJoin(clock_.after(*time_due_at_ - clock_.now()));
+      co_await kj::mv(news);
     } else if (const std::chrono::nanoseconds pause = co_await round(); pause.count() > 0) {
       co_await clock_.after(pause);
     }
@@ -247,6 +249,11 @@ Task<std::chrono::nanoseconds> ChangeFinder::round() {
       due.push_back(&topic);
   };
   for (void* topic : changed) make_due(*static_cast<Topic*>(topic));
+  if (is_time_due()) {
+    time_due_at_.reset();
+    for (auto& [key, topic] : topics_)
+      if (topic.reads_time) make_due(topic);
+  }
   for (const std::uint64_t number : admitted) {
     const auto request = requests_.find(number);
     if (request == requests_.end()) continue;
@@ -274,9 +281,6 @@ Task<std::vector<void*>> ChangeFinder::changed_topics(View before) {
   };
   kj::Promise<void> comparing = workers_.run(compare);
   co_await kj::mv(comparing);
-  if (has_reader_of_time_)
-    for (auto& [key, topic] : topics_)
-      if (topic.reads_time) changed.push_back(&topic);
   co_return changed;
 }
 
@@ -316,7 +320,7 @@ void ChangeFinder::take(Topic& topic, QueryReads& reads, Result<Answer> result) 
     return split_by_callers(topic);
   }
   topic.reads_time = reads.time;
-  has_reader_of_time_ = has_reader_of_time_ || topic.reads_time;
+  if (topic.reads_time && !time_due_at_) time_due_at_ = clock_.now() + std::chrono::seconds(1);
   Result<std::shared_ptr<SharedAnswer>> answer = share_for_watches(std::move(result));
   if (const std::shared_ptr<SharedAnswer> last = topic.last.lock();
       answer && last && last->answer.txid == view_.txid() && last->tag == (*answer)->tag)

@@ -98,6 +98,7 @@ class ChangeFinder final : public ChangeSource {
   void leave(std::uint64_t number, Request& request);
   void split_by_callers(Topic& topic);
   Task<void> admit(std::uint64_t number, Freshness wanted);
+  bool is_time_due() const { return time_due_at_ && *time_due_at_ <= clock_.now(); }
   Task<void> run_rounds();
   Task<std::chrono::nanoseconds> round();
   Task<std::vector<void*>> changed_topics(View before);
@@ -119,7 +120,8 @@ class ChangeFinder final : public ChangeSource {
   std::vector<std::uint64_t> admitted_;  // the next round parks them
   ReadIndex index_;
   View view_;
-  bool has_reader_of_time_ = false;
+  // When the queries that have called query_time() run again; nullopt: there are none.
+  std::optional<std::chrono::nanoseconds> time_due_at_;
   std::size_t running_ = 0;  // queries of this round
   bool has_rounds_ = false;
   bool wants_sweep_ = false;

@@ -41,6 +41,7 @@ struct Query {
   std::function<Reply(const StateView&)> own_function{};
   bool is_of_peer = false;      // `done` decides what the peer may see of an error (Q13)
   std::stop_token abandoned{};  // nobody waits for the answer any more, so the query does not run
+  std::uint64_t wall_us = 0;    // for query_time(); the runner sets it
 };
 
 // Takes the calls out of the queries.

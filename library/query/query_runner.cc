@@ -64,7 +64,8 @@ Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& p
 
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
   const StateView& state = *view.state();
-  QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.reads.get());
+  QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.wall_us,
+                   query.reads.get());
   const auto answer = [&]() -> Result<Reply> {
     return query.own_function ? query.own_function(state)
                               : machine.query(state, as_bytes(query.question));
@@ -206,9 +207,11 @@ Task<void> QueryRunner::serve(Groups::iterator group) {
 
 Task<void> QueryRunner::run(Group& group) {
   Work& work = *group.work;
+  const std::uint64_t wall_us = clock_.wall_us();
   for (std::size_t index = 0; index < work.items.size(); ++index) {
     Query& query = work.items[index].query = std::move(group.queries[index]);
     group.queries[index].done = std::exchange(query.done, nullptr);
+    query.wall_us = wall_us;
     CHECK(reinterpret_cast<std::uintptr_t>(query.question.data()) % 8 == 0);
   }
   std::chrono::nanoseconds since = clock_.now();

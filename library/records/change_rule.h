@@ -1,35 +1,42 @@
-// The one rule for changes of maps, values and timers (R116). While an engine has a state, only the
-// log or a load may drive a change. The function that they drive may use threads of its own. A
-// thread that Varve has started for something else is never one of those.
+// Who may use the live state while an engine has it (R116). Only the log or a load may change maps,
+// values and timers, or learn the time and the submitter of a transaction. The function that they
+// drive may use threads that it has started. Between transactions the event loop may also read.
 //
 // Threads: any.
 #pragma once
 
-#include <pthread.h>
-
-#include <bit>
 #include <cstdint>
-#include <string>
+#include <string_view>
 
 #include "varve/state_machine.h"
 
 namespace varve {
 
-// Throws std::logic_error unless this thread may change `part` of the machine now.
-void check_change(const StateMachine& machine, const std::string& part);
+// True if this thread works for the log or a load of the machine, or no engine has the machine.
+bool is_driven(const StateMachine& machine);
+// Each of these throws std::logic_error unless this thread may do that now. A query or a call then
+// fails, also if it catches the exception.
+void check_change(const StateMachine& machine, std::string_view part);
+void check_read(const StateMachine& machine, std::string_view part, std::string_view advice);
+void check_is_in_apply(const StateMachine& machine, std::string_view function,
+                       std::string_view advice);
 
-// Whether the log of this machine is below feature version 6, where some uses of a map keep the
-// results that 0.8.0 gave them (R151).
-bool has_old_rules(const StateMachine& machine);
-// Extends that to the maps that a machine has as members. They cannot name their machine.
-void use_old_rules_on_this_thread(bool uses);
-
-// For a thread that calls active() and the other functions of a role.
-void forbid_changes_on_this_thread();
+// The feature versions at which some results of the maps change (R151).
+inline constexpr std::uint32_t kVersionOfMapRules = 6;
+inline constexpr std::uint32_t kVersionOfLoopRules = 7;
+// The feature version whose results the maps give at this place of the machine's log (R151).
+std::uint32_t feature_version_of(const StateMachine& machine);
+// Below feature version 6 some uses of a map keep the results that 0.8.0 gave them.
+inline bool has_old_rules(const StateMachine& machine) {
+  return feature_version_of(machine) < kVersionOfMapRules;
+}
+// Extends a machine's version to the maps that it has as members, which cannot name their machine.
+// UINT32_MAX ends that.
+void use_feature_version_on_this_thread(std::uint32_t version);
 
 // See MachineHooks::applying_thread.
 inline std::uint64_t number_of_this_thread() {
-  return std::bit_cast<std::uintptr_t>(::pthread_self());
+  return reinterpret_cast<std::uintptr_t>(__builtin_thread_pointer());
 }
 
 }  // namespace varve

@@ -1,5 +1,5 @@
 // Notes which keys a query reads. So a watch runs again only when its records change
-// (frozen_table.cc). It also fails a query that reads the live state.
+// (frozen_table.cc). It also refuses a read of the live state on the wrong thread.
 #pragma once
 
 #include <atomic>
@@ -37,7 +37,7 @@ struct StrayReads {
 };
 
 // Comes before each read. In the query of a watch it notes a read of all keys, and may return that
-// to be narrowed. It throws std::logic_error if a query or a call reads its own live state.
+// to be narrowed. It throws std::logic_error if this thread must not read a live map.
 KeyRead* begin_read(const KeySource& source);
 
 }  // namespace varve::detail

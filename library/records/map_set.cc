@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <kj/common.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <stdexcept>
@@ -12,12 +13,38 @@
 
 namespace varve::detail {
 
+std::size_t MapSet::add(RecordTable& map) {
+  if (std::atomic_ref(MachineHooks::of(state_).engines) != 0)
+    throw std::logic_error(fmt::format("construct {:?} before the start", map.name()));
+  maps_.push_back(&map);
+  return maps_.size() - 1;
+}
+
+void MapSet::restore_transients() {
+  for (const TransientGuard* transient : transients_) transient->restore();
+}
+
+// Other records replace those of reset(), and finish_load() then counts all records. So what
+// reset() has counted must go. Without records, reset() has made the right values for empty maps.
+void MapSet::forget_first_records() {
+  if (usage().records > 0) restore_transients();
+}
+
+void MapSet::begin_load() {
+  reset();
+  forget_first_records();
+  is_loading_ = true;
+}
+
 void MapSet::reset() {
+  is_rebuilding_ = true;
+  KJ_DEFER(is_rebuilding_ = false);
   std::vector<std::pair<std::uint64_t, std::uint64_t>> constructed;  // records, and their checksum
   if (!std::exchange(was_reset_, true))
     for (const RecordTable* map : maps_)
       constructed.emplace_back(map->usage().records, map->checksum());
   clear_maps();
+  restore_transients();
   state_.reset();
   reclaim();
   for (std::size_t i = 0; i < constructed.size(); ++i) {
@@ -43,6 +70,8 @@ void MapSet::clear_maps() {
 
 Result<void> MapSet::finish_load() {
   TRY(finish_maps());
+  is_rebuilding_ = true;
+  KJ_DEFER(is_rebuilding_ = false);
   return state_.finish_load();
 }
 
@@ -82,6 +111,10 @@ Reply MapSet::transact(const std::function<Reply()>& change) {
   try {
     reply = change();
     check_is_whole();
+    if (!fixed_.empty() && !restore_fixed())
+      throw std::logic_error(
+          "it has changed a plain member of the state, which no image holds: keep that member in a "
+          "varve::RecordValue");
   } catch (Rollback& rollback) {
     undo();
     reply = std::move(rollback.reply);
@@ -106,16 +139,29 @@ void MapSet::abandon() {
     MachineHooks::of(*outer).has_undone = false;
 }
 
+bool MapSet::restore_fixed() {
+  bool were_unchanged = true;
+  for (const auto& [place, value] : fixed_) {
+    if (std::equal(value.begin(), value.end(), place)) continue;
+    std::ranges::copy(value, const_cast<std::byte*>(place));
+    were_unchanged = false;
+  }
+  return were_unchanged;
+}
+
 void MapSet::undo() {
   check_is_whole();
+  restore_fixed();
   KJ_DEFER(phase_ = Phase::kOutside);
   undo_maps();
   if (std::atomic_ref(MachineHooks::of(state_).has_touched_transient).load()) {
     // The program rebuilds its other members by the two calls of a load, and the maps stay.
     phase_ = Phase::kTransaction;
     clear_maps();
+    restore_transients();
     state_.reset();
     check_is_whole();
+    forget_first_records();
     undo_maps();
     phase_ = Phase::kTransaction;
     const Result<void> rebuilt = state_.finish_load();

@@ -33,16 +33,14 @@ class MapSet {
   // In the order of the state's members, which is also the order in a view and in an image.
   const std::vector<RecordTable*>& maps() const { return maps_; }
   // Returns the place of `map` in maps().
-  std::size_t add(RecordTable& map) {
-    maps_.push_back(&map);
-    return maps_.size() - 1;
-  }
+  std::size_t add(RecordTable& map);
+  void add(const TransientGuard& transient) { transients_.push_back(&transient); }
 
-  // Clears the maps, and then calls the program's reset().
+  // Clears the maps, restores the Transients, and then calls the program's reset().
   void reset();
   void clear_maps();
-  // The maps take chunks from now on, and show them after finish_maps().
-  void begin_load() { is_loading_ = true; }
+  // Resets the state. The maps take chunks from now on, and show them after finish_maps().
+  void begin_load();
   // Gives the maps their loaded records, and then calls the program's finish_load().
   Result<void> finish_load();
   // Does nothing unless a load has begun, because the program may call its base class too.
@@ -64,6 +62,8 @@ class MapSet {
   // The bytes that apply() reads; empty at other times.
   Bytes& applied() { return applied_; }
   bool is_in_transaction() const { return phase_ == Phase::kTransaction; }
+  // True within a transaction, and within the program's reset() and finish_load().
+  bool runs_program() const { return is_in_transaction() || is_rebuilding_; }
   bool is_undoing() const { return phase_ == Phase::kUndo; }
   // An allocation has failed within the change of a tree, which may be half changed now.
   void note_tear() { is_torn_ = true; }
@@ -78,10 +78,21 @@ class MapSet {
   Result<void> check_constructor() const;
   // Where the members lie that Varve knows.
   std::vector<ObjectBytes>& members() { return members_; }
+  // Bytes that the start has taken for a pointer to a member, or for the flag of a std::optional.
+  // They might be a plain member too, so a transaction that changes them fails.
+  struct Fixed {
+    const std::byte* place;
+    std::vector<std::byte> value;
+  };
+  void set_fixed(std::vector<Fixed> fixed) { fixed_ = std::move(fixed); }
 
  private:
   enum class Phase : std::uint8_t { kOutside, kTransaction, kUndo };
 
+  void restore_transients();
+  void forget_first_records();
+  // Returns false if a transaction has changed them.
+  bool restore_fixed();
   void undo();
   void undo_maps();
   void abandon();
@@ -94,6 +105,9 @@ class MapSet {
   std::vector<std::string> with_new_checksums_;  // names of maps, as of the last reset()
   const RecordTable* constructed_ = nullptr;     // a map whose records the first reset() dropped
   std::vector<ObjectBytes> members_;
+  std::vector<Fixed> fixed_;
+  std::vector<const TransientGuard*> transients_;
+  bool is_rebuilding_ = false;
   Phase phase_ = Phase::kOutside;
   bool is_torn_ = false;
   Bytes applied_;

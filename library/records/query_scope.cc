@@ -7,8 +7,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "library/records/change_rule.h"
 #include "library/records/key_search.h"
-#include "library/records/map_set.h"
+#include "library/records/record_table.h"
 #include "varve/query.h"
 
 namespace varve {
@@ -21,16 +22,17 @@ thread_local QueryScope* innermost_query = nullptr;
 
 }  // namespace
 
-QueryScope::QueryScope(const StateMachine* machine)
-    : machine_(machine), outer_(std::exchange(innermost_query, this)) {}
+QueryScope::QueryScope(const StateMachine& machine)
+    : machine_(&machine), outer_(std::exchange(innermost_query, this)) {}
 
 QueryScope::QueryScope(const StateMachine& machine, const StateView& view, detail::StateFacts facts,
-                       const std::string& caller, QueryReads* reads)
-    : QueryScope(&machine) {
+                       const std::string& caller, std::uint64_t wall_us, QueryReads* reads)
+    : QueryScope(machine) {
   const std::atomic_ref hook(detail::MachineHooks::of(machine).facts_of_query);
   if (hook.load(std::memory_order_relaxed) == nullptr) hook = facts_of;
   facts_ = facts;
   caller_ = &caller;
+  wall_us_ = wall_us;
   reads_ = reads;
   const auto* const maps = reads == nullptr ? nullptr : dynamic_cast<const FrozenMaps*>(&view);
   if (maps == nullptr) return;
@@ -49,21 +51,27 @@ QueryScope::~QueryScope() {
   }
 }
 
-bool QueryScope::has_map(const detail::RecordTable* map) const {
-  const auto* const state = dynamic_cast<const RecordMaps*>(machine_);
-  return state != nullptr && std::ranges::count(detail::MapSet::of(*state).maps(), map) > 0;
-}
-
 QueryScope* QueryScope::of(const StateMachine& machine) {
   return innermost_query != nullptr && innermost_query->machine_ == &machine ? innermost_query
                                                                              : nullptr;
 }
 
-const detail::StateFacts* QueryScope::facts_of(const StateMachine& machine, bool reads_time) {
-  QueryScope* const scope = of(machine);
-  if (scope == nullptr || !scope->facts_) return nullptr;
-  if (reads_time && scope->reads_ != nullptr) scope->reads_->time = true;
-  return &*scope->facts_;
+const detail::StateFacts* QueryScope::facts_of(const StateMachine& machine) {
+  const QueryScope* const scope = of(machine);
+  return scope != nullptr && scope->facts_ ? &*scope->facts_ : nullptr;
+}
+
+std::optional<std::uint64_t> QueryScope::read_wall_us() {
+  if (reads_ != nullptr) reads_->time = true;
+  return wall_us_;
+}
+
+WallTime query_time() {
+  const std::optional<std::uint64_t> wall_us =
+      innermost_query == nullptr ? std::nullopt : innermost_query->read_wall_us();
+  if (!wall_us)
+    throw std::logic_error("query_time() works only on the thread of a query or a call");
+  return WallTime(std::chrono::microseconds(*wall_us));
 }
 
 const std::string* QueryScope::read_caller() {
@@ -81,14 +89,6 @@ const std::string& caller_of_query() {
 
 detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
   const detail::KeySource source = read.source;
-  if (source.is_live) {
-    if (!has_map(source.map)) return nullptr;
-    mistake_ = fmt::format(
-        "it reads {}the live \"{}\", which apply() changes meanwhile: read maps, indexes and "
-        "values with .in(view)",
-        source.index == 0 ? "" : "an index of ", source.map->name());
-    throw std::logic_error(*mistake_);
-  }
   if (reads_ == nullptr) return nullptr;
   KeyReads& keys = reads_->keys;
   if (std::ssize(keys) < kExactReadsMax) return &keys.emplace_back(std::move(read));
@@ -101,6 +101,11 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
 }
 
 detail::KeyRead* detail::begin_read(const KeySource& source) {
+  if (source.is_live) {
+    check_read(source.map->state(), source.map->name(),
+               "outside inspect(), read maps, indexes and values with .in(view)");
+    return nullptr;
+  }
   KeyRead* const read =
       innermost_query == nullptr ? nullptr : innermost_query->begin_read({source, is_less_key});
   if (innermost_query == nullptr && source.strays != nullptr && source.strays->queries > 0)

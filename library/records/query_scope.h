@@ -1,6 +1,6 @@
-// Marks a thread while it runs a query or a call. Such a thread must not use the live maps of that
-// state machine, and it learns of its view and its caller here. For a watch, the scope notes what
-// the answer depends on (library/records/key_reads.h).
+// Marks a thread while it runs a query, a call or validate(). Such a thread must not use the live
+// maps of that state machine, and it learns of its view and its caller here. For a watch, the scope
+// notes what the answer depends on (library/records/key_reads.h).
 #pragma once
 
 #include <atomic>
@@ -21,20 +21,21 @@ using KeyReads = std::vector<detail::KeyRead>;
 struct QueryReads {
   KeyReads keys;
   std::atomic<bool> caller = false;
-  std::atomic<bool> time = false;  // of the last transaction
+  std::atomic<bool> time = false;  // query_time()
 };
 
 inline detail::StateFacts facts_of_live(const StateMachine& machine) {
-  return {machine.version(), detail::MachineHooks::of(machine).wall_us};
+  return {machine.version()};
 }
 
 class QueryScope {
  public:
-  // With a null `machine` the thread is an ordinary one again, until the end of this scope.
-  explicit QueryScope(const StateMachine* machine);
+  // For validate() and a SubmitterRule, which have no view.
+  explicit QueryScope(const StateMachine& machine);
   // Notes the reads of `view` in `reads`, unless that is null. `caller` outlives the scope.
+  // `wall_us` is the result of query_time().
   QueryScope(const StateMachine& machine, const StateView& view, detail::StateFacts facts,
-             const std::string& caller, QueryReads* reads = nullptr);
+             const std::string& caller, std::uint64_t wall_us, QueryReads* reads = nullptr);
   QueryScope(const QueryScope&) = delete;
   ~QueryScope();
 
@@ -46,16 +47,17 @@ class QueryScope {
   // Null: this thread runs no query and no call of that machine.
   static QueryScope* of(const StateMachine& machine);
   detail::KeyRead* begin_read(detail::KeyRead read);
-  // Null: the scope has no view.
+  // Null and nullopt: the scope has no view.
   const std::string* read_caller();
+  std::optional<std::uint64_t> read_wall_us();
 
  private:
-  static const detail::StateFacts* facts_of(const StateMachine& machine, bool reads_time);
-  bool has_map(const detail::RecordTable* map) const;
+  static const detail::StateFacts* facts_of(const StateMachine& machine);
 
   const StateMachine* const machine_;
   std::optional<detail::StateFacts> facts_;
   const std::string* caller_ = nullptr;
+  std::optional<std::uint64_t> wall_us_;
   QueryReads* reads_ = nullptr;
   std::vector<std::pair<detail::StrayReads*, std::uint64_t>> strays_;  // with their first counts
   QueryScope* const outer_;

@@ -1,25 +1,32 @@
 #include "varve/detail/range_state.h"
 
 #include <algorithm>
+#include <array>
 #include <mutex>
 #include <optional>
 #include <stdexcept>
 #include <utility>
 
+#include "library/records/change_rule.h"
 #include "library/records/key_copier.h"
 #include "library/records/key_reads.h"
 #include "library/records/key_search.h"
 #include "library/records/loop_start.h"
+#include "library/records/record_table.h"
 #include "library/records/source_search.h"
+#include "varve/record_state.h"
 
 namespace varve::detail {
 
-// What has_more() needs to know of the loops over a page. Several threads may read a live map.
+// What a page knows of the last loop over it (R151). Several threads may read a live map.
 struct RangeState::PageUse {
   std::mutex mutex;
-  bool was_asked_first = false;                // so the program does not rely on a loop's answer
-  std::optional<bool> had_more;                // when the last loop began
-  std::optional<std::uint64_t> changes_asked;  // of the map, at the first question after that loop
+  std::array<bool, 3> was_asked_first{};    // for each Question: before the first loop
+  bool has_given_old_size = false;          // which the program may take for that of the next loop
+  std::optional<std::size_t> count_before;  // without the limit, when the loop began
+  bool has_stepped = false;                 // so the program has not just taken *begin()
+  // For each Question: the map's changes when the program first asked it after the loop.
+  std::array<std::optional<std::uint64_t>, 3> changes_asked;
 };
 
 RangeState::RangeState() = default;
@@ -57,7 +64,8 @@ void RangeState::until(const KeyParts& key) {
 }
 
 bool RangeState::includes(KeySpan key) const {
-  return !matches_nothing_ && compare_keys(key, prefix_.parts()) == 0 &&
+  const int order = compare_keys(key, prefix_.parts());
+  return !matches_nothing_ && (order == 0 || (order > 0 && has_keys_above_)) &&
          (!after_.is_set() || compare_keys(key, after_.parts()) > 0) &&
          (!before_.is_set() || compare_keys(key, before_.parts()) < 0);
 }
@@ -74,24 +82,36 @@ void RangeState::first(std::size_t count) {
 }
 
 std::size_t RangeState::size() const {
-  return std::min(find(limit_).count, limit_);
+  return std::min(count_for(Question::kSize, limit_), limit_);
 }
 
 bool RangeState::empty() const {
-  return std::min(find(std::min<std::size_t>(limit_, 1)).count, limit_) == 0;
+  return std::min(count_for(Question::kEmpty, std::min<std::size_t>(limit_, 1)), limit_) == 0;
 }
 
 bool RangeState::has_more() const {
-  const bool has = find(limit_).count > limit_;
-  if (use_ == nullptr || source_->has_old_rules()) return has;
+  return count_for(Question::kHasMore, limit_) > limit_;
+}
+
+std::size_t RangeState::count_for(Question question, std::size_t limit) const {
+  const std::size_t count = find(limit).count;
+  if (use_ == nullptr || source_->has_old_rules()) return count;
   const std::scoped_lock lock(use_->mutex);
-  if (!use_->had_more) {
-    use_->was_asked_first = true;
-    return has;
+  bool& was_asked_first = use_->was_asked_first.at(std::to_underlying(question));
+  if (!use_->count_before) {
+    was_asked_first = true;
+    return count;
   }
+  const bool keeps_all =
+      use_->has_stepped && feature_version_of(source_->watched.map->state()) >= kVersionOfLoopRules;
+  if (!keeps_all && (question != Question::kHasMore || was_asked_first)) return count;
   // The loop's answer holds until the next change, or `while (page.has_more())` would never end.
-  if (!use_->changes_asked) use_->changes_asked = *source_->changes;
-  return use_->changes_asked == *source_->changes ? *use_->had_more : has;
+  std::optional<std::uint64_t>& asked = use_->changes_asked.at(std::to_underlying(question));
+  if (!asked) asked = *source_->changes;
+  if (asked != *source_->changes) return count;
+  if (question == Question::kSize && was_asked_first)
+    use_->has_given_old_size = std::min(count, limit_) != std::min(*use_->count_before, limit_);
+  return *use_->count_before;
 }
 
 RangeState::Found RangeState::find(std::size_t limit) const {
@@ -104,7 +124,7 @@ RangeState::Found RangeState::find(std::size_t limit) const {
   };
   if (prefix_.is_set() && !matches_nothing_)
     limit_ranks(keys_before(*source_, prefix_.parts(), false),
-                keys_before(*source_, prefix_.parts(), true));
+                has_keys_above_ ? end : keys_before(*source_, prefix_.parts(), true));
   if (after_.is_set()) limit_ranks(keys_before(*source_, after_.parts(), true), end);
   if (before_.is_set()) limit_ranks(rank, keys_before(*source_, before_.parts(), false));
   const std::size_t count = std::max(rank, end) - rank;
@@ -139,8 +159,13 @@ RangeCursor::RangeCursor(const RangeState& range)
   const RangeState::Found found = range.find(range.limit_);
   if (range.use_ != nullptr) {
     const std::scoped_lock lock(range.use_->mutex);
-    if (!range.use_->was_asked_first) range.use_->had_more = found.count > range.limit_;
-    range.use_->changes_asked.reset();
+    if (range.use_->has_given_old_size)
+      throw std::logic_error(
+          "size() of a page has told of its last loop, and not of this loop: call first() anew "
+          "for each loop");
+    range.use_->count_before = found.count;
+    range.use_->has_stepped = false;
+    range.use_->changes_asked = {};
   }
   start(found);
 }
@@ -155,6 +180,10 @@ void RangeCursor::start(const RangeState::Found& found) {
 
 void RangeCursor::step() {
   if (at_end()) return;
+  if (rest_.use_ != nullptr && !std::exchange(has_stepped_, true)) {
+    const std::scoped_lock lock(rest_.use_->mutex);
+    rest_.use_->has_stepped = true;
+  }
   --rest_.limit_;
   --left_;
   const RecordSource& source = *rest_.source_;

@@ -11,8 +11,9 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "fsimage/own_sections.h"
+#include "library/records/change_rule.h"
+#include "library/records/frozen_table.h"
 #include "library/records/map_set.h"
-#include "library/records/query_scope.h"
 #include "varve/record_state.h"
 
 namespace varve {
@@ -83,7 +84,6 @@ void RecordMaps::save(std::shared_ptr<const StateView> view, ImageSink& sink) co
 
 // By their names: the ids follow from the order of the members, which a later program may change.
 Result<void> RecordMaps::load(ImageSource& source) {
-  map_set_->reset();
   map_set_->begin_load();
   const std::vector<RecordTable*>& maps = map_set_->maps();
   std::vector<const RecordTable*> taken;
@@ -142,7 +142,9 @@ Reply RecordMaps::transact(Apply apply_bytes, TxId txid, Bytes transaction) {
 
 std::string submitter_of(const StateMachine& machine) {
   detail::MachineHooks& hooks = detail::MachineHooks::of(machine);
-  if (QueryScope::of(machine) != nullptr) return {};
+  check_is_in_apply(machine, "submitter_of()",
+                    "a query has caller_of_query(), and a SubmitterRule gets the name before the "
+                    "log");
   std::atomic_ref(hooks.reads_submitter).store(true, std::memory_order_relaxed);
   return std::string(hooks.submitter);
 }

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "library/records/change_rule.h"
 
 namespace varve {
 namespace {
@@ -53,7 +52,6 @@ void CallbackThread::drain() {
 
 void CallbackThread::run(const char* name) {
   pthread_setname_np(pthread_self(), name);
-  forbid_changes_on_this_thread();
   std::unique_lock lock(mutex_);
   while (true) {
     changed_.wait(lock, [this] { return ending_ || !functions_.empty(); });

@@ -66,6 +66,13 @@ Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
   // The writer of a quorum has raised the configuration already. The record comes second (R46).
   CO_TRY(co_await log_.begin_new_rules());
   level_ = std::max(level, kBaseLevel);
+  CO_TRY(co_await log_level());  // a leader may have failed between the two steps of raise_level()
+  if (program_.facts().level() < newest_level())
+    seams_.log(LogLevel::kWarning,
+               fmt::format("the log has feature version {}, so the maps keep the results of an "
+                           "older release; run `varve ha finalize-upgrade` when all hosts are "
+                           "upgraded",
+                           program_.facts().level()));
   queue_.set_gate(program_.gate());
   if (!program_.has_transactions() && program_.version() < program_.versions().newest)
     CO_TRY(co_await begin_new_log());
@@ -176,10 +183,18 @@ Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
   co_return of_program + (of_program.empty() || of_level->empty() ? "" : "\n") + *of_level;
 }
 
+// The new rules begin at this record (R151). A journal without nodes keeps the level of its
+// configuration, so there the record alone stops an older release.
+Task<Result<void>> ProgramUpgrade::log_level() {
+  if (std::max(program_.facts().level(), kBaseLevel) >= level_) co_return ok();
+  CO_TRY(co_await log_.apply_record(FrameKind::kFeatureVersion, encode(FeatureVersion{level_})));
+  co_return ok();
+}
+
 // Protocol R46.
 Task<Result<std::string>> ProgramUpgrade::raise_level(bool force) {
   const std::uint32_t level = newest_level();
-  if (level_ >= level) co_return std::string();
+  if (program_.facts().level() >= level) co_return std::string();
   const std::string stays = fmt::format("the log stays at feature version {}", level_);
   std::optional<KnownReplicas> known = replicas_();
   if (!known) co_return fail(ErrorCode::kBusy, stays + ": the replicas are not known yet");
@@ -192,6 +207,8 @@ Task<Result<std::string>> ProgramUpgrade::raise_level(bool force) {
   const Result<void> raised = co_await log_.writer().raise_level(level);
   if (!raised) co_return fail(raised.error().within(stays));
   level_ = level;
+  if (const Result<void> logged = co_await log_level(); !logged)
+    co_return fail(logged.error().within(stays));
   co_return fmt::format(
       "the log has feature version {} now; a release that reads only lower feature versions cannot "
       "read it any more",

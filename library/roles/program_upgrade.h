@@ -90,6 +90,7 @@ class ProgramUpgrade {
   Task<void> hear_of_the_others();
   Task<Result<std::string>> finish_version_in_force();
   Task<Result<std::string>> finalize_program(bool force);
+  Task<Result<void>> log_level();
   Task<Result<std::string>> raise_level(bool force);
   Task<Result<void>> begin_new_log();
   Task<Result<TxId>> raise_version(bool force);
@@ -99,7 +100,7 @@ class ProgramUpgrade {
   SubmitQueue& queue_;
   Log& log_;
   const ReplicasOfLastDay replicas_;
-  std::uint32_t level_ = 0;  // of the log
+  std::uint32_t level_ = 0;  // that the journal's members allow
   Turns turns_;
   Tasks tasks_;  // destroyed first
 };

@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "library/query/query_runner.h"
+#include "library/records/query_scope.h"
 #include "library/state/program_state.h"
 #include "varve/calls.h"
 
@@ -33,6 +34,7 @@ std::optional<Error> refusal_of_submitter(const StateMachine& machine, const std
   const detail::SubmitterHook* const rule = detail::MachineHooks::of(machine).submitters;
   if (rule == nullptr || submitter == nullptr) return std::nullopt;
   const auto check = [&]() -> Result<Reply> {
+    const QueryScope scope(machine);
     TRY(rule->check(*submitter, transaction));
     return Reply();
   };

@@ -15,12 +15,12 @@ class ApplyScope {
  public:
   ApplyScope(const StateMachine& machine, TxId txid) : hooks_(detail::MachineHooks::of(machine)) {
     set(txid, number_of_this_thread());
-    use_old_rules_on_this_thread(hooks_.has_old_rules);
+    use_feature_version_on_this_thread(hooks_.feature_version);
   }
   ApplyScope(const ApplyScope&) = delete;
   ~ApplyScope() {
     set(TxId(), 0);
-    use_old_rules_on_this_thread(false);
+    use_feature_version_on_this_thread(UINT32_MAX);
   }
 
   // 0: the machine applies none now.

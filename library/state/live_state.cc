@@ -46,7 +46,9 @@ void LiveState::close() {
 
 void LiveState::set_owned(bool is_owned) {
   if (std::exchange(is_owned_, is_owned) == is_owned) return;
-  const std::atomic_ref engines(detail::MachineHooks::of(machine_).engines);
+  detail::MachineHooks& hooks = detail::MachineHooks::of(machine_);
+  if (is_owned) std::atomic_ref(hooks.loop_thread).store(number_of_this_thread());
+  const std::atomic_ref engines(hooks.engines);
   is_owned ? ++engines : --engines;
 }
 
@@ -143,6 +145,7 @@ Result<void> LiveState::reset() {
 
 void LiveState::stop_as_outdated(TxId txid, std::string why) {
   failure_ = ApplyFailure{txid, std::move(why), ApplyFailure::Cause::kOutdated};
+  failed_.raise();
 }
 
 // Runs the program's code for a transaction. False: see failure().
@@ -261,10 +264,10 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     const SegmentStart start = decode_segment_start(record.bytes()).value_or(SegmentStart());
     if (auto why = program_.take(start)) {
       failure_ = ApplyFailure{txid, *std::move(why), ApplyFailure::Cause::kMisreads};
+      failed_.raise();
       return false;
     }
-    if (txid == TxId{1} && level_of(start.configuration) >= kChecksumLevel)
-      program_.facts().begin_new_rules();
+    if (txid == TxId{1}) program_.facts().raise_level(level_of(start.configuration));
   } else if (kind == FrameKind::kCheckpointMark) {
     program_.residue().take(decode_checkpoint_mark(record.bytes()).value_or(CheckpointMark()));
     notes_.count_from(txid);
@@ -273,6 +276,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
     const ApplyScope settling(machine_, txid);
     program_.residue().settle();
   }
+  if (kind == FrameKind::kFeatureVersion) return apply_feature_version(record);
   if (kind == FrameKind::kExpiry) return apply_expiry(record);
   if (kind == FrameKind::kChecksums) return apply_checksums(record);
   return kind != FrameKind::kProgramVersion || apply_version(record);
@@ -288,6 +292,17 @@ bool LiveState::apply_version(const TransactionCursor& record) {
   }
   if (!run(record, [&] { program_.take(*version); })) return false;
   if (version->before > 0) upgraded_at_ = record.txid();
+  return true;
+}
+
+bool LiveState::apply_feature_version(const TransactionCursor& record) {
+  const Result<FeatureVersion> feature = decode_feature_version(record.bytes());
+  if (!feature || feature->version > newest_level()) {
+    stop_as_outdated(record.txid(), "a newer release of Varve has raised the feature version");
+    return false;
+  }
+  program_.facts().raise_level(feature->version);
+  changed_at_ = record.txid();
   return true;
 }
 
@@ -323,7 +338,7 @@ bool LiveState::apply_checksums(const TransactionCursor& record) {
   const Checksums logged = decode_checksums(record.bytes()).value_or(Checksums());
   later_.note(txid, record.epoch(), logged);
   if (program_.facts().has_old_rules()) {
-    program_.facts().begin_new_rules();
+    program_.facts().raise_level(kChecksumLevel);
     changed_at_ = txid;
   }
   // The commands of history have no open(), and show whatever their program makes of the log.
@@ -333,6 +348,7 @@ bool LiveState::apply_checksums(const TransactionCursor& record) {
   const bool is_dissent = !parts.empty() && !options_.accepts_changed_replay;
   if (is_dissent && (is_starting_ || logged.build != program_.build())) {
     failure_ = change;
+    failed_.raise();
     notes_.forget_own_state();
     return false;
   }

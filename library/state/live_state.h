@@ -204,6 +204,7 @@ class LiveState {
   void begin_replacement();
   bool is_fit_to_apply(TxId txid, Bytes transaction);
   bool apply_version(const TransactionCursor& record);
+  bool apply_feature_version(const TransactionCursor& record);
   bool apply_expiry(const TransactionCursor& record);
   bool apply_checksums(const TransactionCursor& record);
 

@@ -1,5 +1,7 @@
 // Finds a member of a RecordState that no image holds. Each map, index, value, timer set, hook and
-// Transient notes where it lies, so any other byte of the object belongs to a plain member.
+// Transient notes where it lies, and the compiler shows the padding. Any other byte of the object
+// is a plain member, unless it only holds one of those members: as a pointer, a reference or a
+// std::optional.
 #pragma once
 
 #include "varve/error.h"
@@ -7,7 +9,7 @@
 
 namespace varve {
 
-// kInvalidArgument names the place. Sees only the type that a detail::SizedState has noted.
+// kInvalidArgument names the place, or says that no detail::SizedState has seen the state's class.
 Result<void> check_members(const StateMachine& machine);
 
 }  // namespace varve

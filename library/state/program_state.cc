@@ -79,7 +79,7 @@ std::optional<std::string> why_invalid(const StateMachine& machine, Bytes transa
 }
 
 std::optional<std::string> why_invalid_or_throw(const StateMachine& machine, Bytes transaction) {
-  const QueryScope outside(nullptr);  // a call may submit, and validate() may read under a lock
+  const QueryScope scope(machine);  // on the event loop too, so that no thread is an exception
   try {
     const Result<void> valid = machine.validate(transaction);
     return valid ? std::nullopt : std::optional(valid.error().text());

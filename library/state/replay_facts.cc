@@ -10,14 +10,22 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "fsimage/own_sections.h"
+#include "library/records/change_rule.h"
 
 namespace varve {
 
 static_assert(sizeof(ReplayFacts::Sums) == 32);
+static_assert(kVersionOfMapRules == kChecksumLevel && kVersionOfLoopRules == kLoopLevel);
 
 void ReplayFacts::set(const Sums& sums) {
   sums_ = sums;
-  std::atomic_ref(detail::MachineHooks::of(machine_).has_old_rules).store(has_old_rules());
+  std::atomic_ref(detail::MachineHooks::of(machine_).feature_version).store(level());
+}
+
+void ReplayFacts::raise_level(std::uint32_t level) {
+  Sums raised = sums_;
+  raised.level = std::max<std::uint64_t>(raised.level, level);
+  set(raised);
 }
 
 void ReplayFacts::add_reply(TxId txid, const Reply& reply) {
@@ -35,12 +43,17 @@ Result<void> ReplayFacts::load(ImageSource& source) {
       return fail(ErrorCode::kDamaged,
                   fmt::format("the image of txid {} has not exactly one record in {}",
                               source.txid().value, kFeatureSection));
-    begin_new_rules();  // the program's reset() runs before the record is read
+    raise_level(kChecksumLevel);  // the program's reset() runs before the record is read
     source.consume(section.info.id, [this](std::uint32_t, const RecordView& one) -> Result<void> {
-      if (one.record(0).size() != sizeof(Sums) ||
-          load_as<Sums>(one.record(0)).level != kChecksumLevel)
+      const Bytes record = one.record(0);
+      const Sums sums = record.size() == sizeof(Sums) ? load_as<Sums>(record) : Sums();
+      if (sums.level < kChecksumLevel)
         return fail(ErrorCode::kDamaged, fmt::format("{} has a malformed record", kFeatureSection));
-      sums_ = load_as<Sums>(one.record(0));
+      if (sums.level > newest_level())
+        return fail(ErrorCode::kNewerLayout,
+                    fmt::format("the image has feature version {}: use the release that wrote it",
+                                sums.level));
+      set(sums);
       return ok();
     });
   }

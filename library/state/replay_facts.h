@@ -36,8 +36,10 @@ class ReplayFacts {
   std::function<void(ImageSink&)> freeze() const;
 
   const Sums& sums() const { return sums_; }
+  std::uint32_t level() const { return static_cast<std::uint32_t>(sums_.level); }
   bool has_old_rules() const { return sums_.level < kChecksumLevel; }
-  void begin_new_rules() { set({.level = kChecksumLevel}); }
+  // Does nothing if that feature version, or a higher one, holds already.
+  void raise_level(std::uint32_t level);
 
   void count_input(const TransactionCursor& transaction, bool is_skipped) {
     if (!has_old_rules())

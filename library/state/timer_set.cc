@@ -151,8 +151,14 @@ void TimerSet::set_counter(TimerCounter* counter) {
 
 }  // namespace detail
 
+WallTime transaction_time(const StateMachine& machine) {
+  check_is_in_apply(machine, "transaction_time()", "a query or a call has varve::query_time()");
+  return WallTime(std::chrono::microseconds(detail::MachineHooks::of(machine).wall_us));
+}
+
 Timers::Timers(StateMachine& machine, RecordMaps& maps, const std::string& name, OnExpiry on_expiry)
     : set_(std::make_unique<detail::TimerSet>(machine, maps, name, std::move(on_expiry))) {
+  static_assert(sizeof(*this) == 2 * sizeof(end_));
   detail::note_member(maps, *this);
 }
 

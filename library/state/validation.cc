@@ -12,7 +12,6 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "library/records/map_set.h"
-#include "library/state/member_check.h"
 #include "library/state/timer_set.h"
 
 namespace varve {
@@ -99,7 +98,6 @@ Result<void> check_program(const StateMachine& machine) {
           ErrorCode::kInvalidArgument,
           fmt::format("timers are named {:?}; expected up to 57 bytes of [a-z0-9_]", set->name()));
   TRY(check_map_names_differ(machine));
-  TRY(check_members(machine));
   return check_schema(machine.schema());
 }
 

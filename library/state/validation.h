@@ -9,8 +9,7 @@ namespace varve {
 // kInvalidArgument: the viewers could not print transactions by it, and it would go into every
 // segment and image.
 Result<void> check_schema(const SchemaInfo& schema);
-// The same for the machine's schema. Also: its versions are no range, two maps have one name, or a
-// member is in no image.
+// The same for the machine's schema. Also: its versions are no range, or two maps have one name.
 Result<void> check_program(const StateMachine& machine);
 
 }  // namespace varve

@@ -9,12 +9,15 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "library/records/change_rule.h"
 #include "library/state/idempotency_keys.h"
 #include "tests/golden/old_rules.h"
+#include "tests/golden/page_rules.h"
 #include "tests/golden/slips.h"
 #include "tests/library/books.h"
 #include "tests/library/crew.h"
 #include "tests/library/jobs.h"
+#include "tests/library/unchecked.h"
 #include "tests/support/temp_directory.h"
 #include "tests/support/test_paths.h"
 #include "tests/tools/observatory_world.h"
@@ -42,7 +45,7 @@ class GoldenProgram : public ::testing::Test {
   std::string open(const BooksBuild& build) {
     engine_.reset();
     books_ = make_books(build);
-    auto opened = Engine::open(options_, books_->machine());
+    auto opened = Engine::open(options_, unchecked(books_->machine()));
     if (!opened) return opened.error().text();
     engine_ = std::move(*opened);
     return "";
@@ -201,6 +204,7 @@ TEST_F(GoldenProgram, R151_the_new_rules_begin_with_the_first_term_of_this_relea
   copy("b2a65316/turned_page");
   old_rules::Items state;
   const auto engine = Engine::open(options_, state).value();
+  EXPECT_EQ(feature_version_of(state), kBaseLevel);
   const auto text_after = [&](const std::string& verb) {
     const bool is_done = engine->submit(crew::request(verb, "", (1LL << 32) + 2)).get().has_value();
     std::string text;
@@ -212,6 +216,41 @@ TEST_F(GoldenProgram, R151_the_new_rules_begin_with_the_first_term_of_this_relea
   EXPECT_EQ(text_after("wide_key"), "1=1 2=25 3=160 ");
   EXPECT_EQ(text_after("loop"), "1=11 2=35 3=160 ");
   EXPECT_EQ(text_after("has_more"), "");
+}
+
+TEST_F(GoldenProgram, R151_the_rules_of_0_9_0_hold_until_the_upgrade_is_finalized) {
+  copy("1cb9ebc5/pages");
+  const std::string at_the_end = "r=121 x=110 y=0 ";
+  {
+    page_rules::Items state;
+    const auto engine = Engine::open(options_, state).value();
+    engine->inspect([&] { EXPECT_EQ(crew::text_of(state.items), "c=3 p=110 "); });
+    ASSERT_TRUE(engine->submit(crew::request("put", "q")).get());
+    ASSERT_TRUE(engine->submit(crew::request("page", "x")).get());
+    ASSERT_TRUE(engine->submit(crew::request("missing", "y", 5)).get());
+    ASSERT_TRUE(engine->finalize_upgrade());
+    EXPECT_FALSE(engine->submit(crew::request("missing", "z")).get());
+    ASSERT_TRUE(engine->submit(crew::request("put", "a")).get());
+    ASSERT_TRUE(engine->submit(crew::request("page", "r")).get());
+    engine->inspect([&] { EXPECT_EQ(crew::text_of(state.items), at_the_end); });
+  }
+  std::filesystem::remove_all(data_ + "/images");
+  page_rules::Items state;
+  Engine::open(options_, state).value()->inspect([&] {
+    EXPECT_EQ(crew::text_of(state.items), at_the_end);
+  });
+}
+
+TEST_F(GoldenProgram, level_7_begins_at_its_record_or_at_an_image) {
+  for (const char* images : {"/images", "/no_images"}) {
+    std::filesystem::remove_all(data_);
+    copy("level7");
+    options_.image_directory = data_ + images;
+    page_rules::Items state;
+    const auto engine = Engine::open(options_, state).value();
+    engine->inspect([&] { EXPECT_EQ(crew::text_of(state.items), "p=110 r=121 "); });
+    EXPECT_FALSE(engine->submit(crew::request("missing", "z")).get());
+  }
 }
 
 TEST_F(GoldenProgram, R46_a_key_keeps_its_promise_on_a_log_of_0_8_0) {

@@ -76,7 +76,7 @@ varve_test(hosts
 varve_test(crew
   SOURCES client_limits_test.cc record_index_test.cc timer_rules_test.cc timers_test.cc
     watch_rules_test.cc memory_rules_test.cc skip_rules_test.cc state_use_test.cc
-    healing_rules_test.cc once_rules_test.cc
+    healing_rules_test.cc once_rules_test.cc state_members_test.cc
   LINKS varve_ha varve_sim varve_tests_ha_schema
   LABELS thread
   LONG WatchedRecords.many_seeds)

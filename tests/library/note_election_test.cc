@@ -128,18 +128,17 @@ TEST_F(InSharedDirectory, S17_the_replay_of_a_candidate_is_no_heartbeat_of_the_w
   EXPECT_THAT(all_[1].state(), SizeIs(600));
 }
 
-TEST_F(InSharedDirectory, R154_a_successor_skips_although_each_load_blocks_its_loop) {
+TEST_F(InSharedDirectory, R154_a_successor_does_not_load_before_each_claim) {
   lose_the_leader_at_an_exception();
-  const auto loads = [this] { return all_[1].state().size() < 600; };
-  for (int load = 0; load < 4 && !all_[1].leads(); ++load) {
-    all_.until([&] { return loads() || all_[1].leads(); });
-    if (!loads()) break;
-    all_.machine(1).suspend();
-    all_.rest(2 * kNoteLease);
-    all_.machine(1).resume();
-    all_.until([&] { return !loads(); });
+  world_.disk().inject({.op = SimOp::kCreate, .path_part = "/epochs/", .times = 4});
+  const auto is_loading = [this] { return all_[1].state().size() < 600; };
+  int loads = 0;
+  while (!all_[1].leads() && loads < 10) {
+    all_.until([&] { return is_loading() || all_[1].leads(); });
+    loads += is_loading() ? 1 : 0;
+    all_.until([&] { return !is_loading(); });
   }
-  EXPECT_TRUE(all_[1].leads());
+  EXPECT_LE(loads, 2) << "one load repeats the failure, and one follows the skip";
 }
 
 TEST(WithoutElections, R171_a_standby_that_throws_gets_an_image_from_the_leader) {

@@ -1,6 +1,7 @@
 // Makes an exception of a RecordState poison: the state fails to rebuild itself after the undo.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -12,18 +13,23 @@ namespace varve {
 
 class Poison {
  public:
-  explicit Poison(const StateMachine& state) : text_(state) {}
+  explicit Poison(const StateMachine& state)
+      : has_struck_(state), text_(state, std::make_unique<Text>()) {}
 
   [[noreturn]] void strike(const std::string& text) {
-    throw std::domain_error(text_->emplace(text));
+    has_struck_.change() = true;  // so that the undo calls finish_load()
+    throw std::domain_error((*text_)->emplace(text));
   }
   // The state's finish_load() calls this function.
   void rebuild() {
-    if (const auto text = std::exchange(*text_, std::nullopt)) throw std::domain_error(*text);
+    if (const auto text = std::exchange(**text_, std::nullopt)) throw std::domain_error(*text);
   }
 
  private:
-  Transient<std::optional<std::string>> text_;
+  using Text = std::optional<std::string>;
+
+  Transient<bool> has_struck_;
+  Transient<const std::unique_ptr<Text>> text_;
 };
 
 }  // namespace varve

@@ -165,63 +165,82 @@ TEST_F(StateUse, apply_and_a_log_reader_get_the_name_of_the_submitter) {
   replica_.reset();
 }
 
-TEST_F(StateUse, a_query_has_the_time_of_the_last_transaction_after_the_load_of_an_image) {
+TEST_F(StateUse, R116_another_thread_cannot_read_the_live_state_even_during_a_transaction) {
+  const auto refuses_each_read = [this] {
+    EXPECT_THROW((void)state_.items.find("a"), std::logic_error);
+    EXPECT_THROW((void)state_.by_rank.begin(), std::logic_error);
+    EXPECT_THROW((void)state_.stamp.get(), std::logic_error);
+    EXPECT_THROW((void)state_.timers.contains("a"), std::logic_error);
+    EXPECT_THROW((void)transaction_time(state_), std::logic_error);
+    EXPECT_THROW((void)submitter_of(state_), std::logic_error);
+  };
   start();
-  ASSERT_TRUE(commit("put", "a"));
-  ASSERT_TRUE(replica_->checkpoint());
-  replica_.reset();
-  crew::Crew state;
-  state.probes().on_read = [&state](const StateView& view) {
-    return transaction_time(state).time_since_epoch().count() == state.stamp.in(view).getRank();
+  refuses_each_read();
+  std::promise<void> applying;
+  std::promise<void> tried;
+  state_.probes().on_apply = [&] {
+    EXPECT_EQ(std::async([this] { return state_.items.size(); }).get(), 0U);
+    applying.set_value();
+    tried.get_future().wait();
   };
-  const auto replica = Replica::start(options(), {}, state).value();
-  ASSERT_TRUE(replica->lead());
-  EXPECT_EQ(
-      open_client_named(*replica, "ann").value()->query(crew::request("hook", ""))->reply.code, 1U);
+  auto done = replica_->submit(crew::request("put", "a"));
+  applying.get_future().wait();
+  refuses_each_read();
+  EXPECT_EQ(refusals(), 3);
+  tried.set_value();
+  ASSERT_TRUE(done.get());
+  replica_->inspect([this] {
+    EXPECT_TRUE(state_.items.contains("a"));
+    EXPECT_THROW((void)transaction_time(state_), std::logic_error);
+  });
 }
 
-template <typename Member>
-struct CrewWith : crew::Crew {
-  Member member{};
-};
-
-TEST_F(StateUse, a_start_refuses_a_member_that_no_image_holds) {
-  struct InThePadding final : RecordState<crew::Item> {
-    Reply apply(TxId /*txid*/, crew::Item::Reader /*item*/) override { return {.code = ++next}; }
-    std::uint8_t next = 0;
-    RecordValue<crew::Item> value{*this, "value"};
-  };
-  const auto expect_refused = [](auto&& state) {
-    EXPECT_THAT(Engine::open(options(), state).error().text(), HasSubstr("varve::Transient<T>"));
-    EXPECT_THAT(Replica::start(options(), {}, state).error().text(), HasSubstr("no image holds"));
-  };
-  expect_refused(CrewWith<bool>());
-  expect_refused(CrewWith<std::vector<int>>());
-  expect_refused(InThePadding());
-  EXPECT_FALSE(check_state_machine<CrewWith<int>>({crew::request("put", "a")}));
-}
-
-TEST_F(StateUse, R150_an_undo_rebuilds_a_transient_member_that_the_transaction_has_touched) {
-  struct Counting final : crew::Crew {
-    Reply apply(TxId txid, crew::Request::Reader order) override {
-      if (order.getItem().getRank() > 0) ++*count;
-      Crew::apply(txid, order);
-      return {.code = *std::as_const(count)};
+TEST_F(StateUse, R116_validate_knows_neither_the_submitter_nor_the_maps) {
+  struct Nosy final : crew::Crew {
+    Result<void> validate(crew::Request::Reader order) const override {
+      if (order.getVerb() == "name") (void)submitter_of(*this);
+      if (order.getVerb() == "map") (void)items.size();
+      return {};
     }
-    Result<void> finish_load() override { return *count = items.size(), ++*loads, Result<void>(); }
-    Transient<std::size_t> count{*this};
-    Transient<int> loads{*this};
   } state;
   const auto engine = Engine::open(options(), state).value();
-  const auto code_of = [&](const char* verb, const char* key, int rank) {
-    return engine->submit(crew::request(verb, key, rank)).get().value().reply.code;
+  std::promise<Result<Committed>> done;
+  engine->inspect([&] {
+    engine->submit(crew::request("map", ""), [&](auto result) { done.set_value(result); });
+  });
+  EXPECT_THAT(done.get_future().get().error().text(), HasSubstr("the live \"items\""));
+  EXPECT_THAT(engine->submit(crew::request("name", "")).get().error().text(),
+              HasSubstr("submitter_of() works only in apply()"));
+}
+
+TEST_F(StateUse, a_query_has_the_present_time_and_not_that_of_a_transaction) {
+  start();
+  ASSERT_TRUE(commit("put", "a"));
+  ASSERT_TRUE(replica_->advance_test_clock(3h));
+  const auto ask = [this] {
+    return open_client_named(*replica_, "ann").value()->query(crew::request("hook", ""));
   };
-  EXPECT_EQ(code_of("put", "a", 1), 1U);
-  const int loads = *std::as_const(state.loads);
-  EXPECT_EQ(code_of("rollback", "b", 0), 7U);
-  EXPECT_EQ(*std::as_const(state.loads), loads);
-  EXPECT_EQ(code_of("rollback", "b", 1), 7U);
-  EXPECT_EQ(code_of("put", "c", 1), 2U);
+  state_.probes().on_read = [this](const StateView& view) {
+    return (query_time() - WallTime(state_.stamp.in(view).getRank() * 1us)) / 1h;
+  };
+  EXPECT_EQ(ask().value().reply.code, 3U);
+  state_.probes().on_read = [this](const StateView&) { return transaction_time(state_), 0U; };
+  EXPECT_THAT(ask().error().text(), HasSubstr("query_time()"));
+  EXPECT_THROW((void)query_time(), std::logic_error);
+}
+
+TEST_F(StateUse, R151_a_missing_record_costs_the_transaction) {
+  state_.probes().on_apply = [this] { (void)state_.items.find("a")->getRank(); };
+  start();
+  EXPECT_THAT(commit("put", "a").error().text(), HasSubstr("find() has found no record"));
+  replica_->inspect([this] { EXPECT_TRUE(state_.items.empty()); });
+}
+
+TEST_F(StateUse, a_view_without_a_state_or_of_another_class_throws) {
+  struct Other : StateView {};
+  EXPECT_THROW((void)*View().state(), std::logic_error);
+  start();
+  EXPECT_THROW((void)replica_->view().as<Other>(), std::bad_cast);
 }
 
 struct NamedMap : RecordState<crew::Item> {
@@ -281,23 +300,43 @@ TEST(StateCheck, fails_at_a_slip) {
               HasSubstr("would lose the inner"));
 }
 
+TEST(StateCheck, takes_names_and_fails_when_nothing_has_changed) {
+  struct OnlyAnn final : RecordState<crew::Item> {
+    Reply apply(TxId /*txid*/, crew::Item::Reader item) override {
+      if (submitter_of(*this) != "ann") return {.code = 1};
+      value.set(item);
+      return {};
+    }
+    RecordValue<crew::Item> value{*this, "value"};
+    SubmitterRule<> rule{*this, [](const std::string& name, Bytes /*transaction*/) -> Result<void> {
+                           if (name == "eve") return fail(ErrorCode::kRefused, "not eve");
+                           return {};
+                         }};
+  };
+  const MessageBytes item = make_message<crew::Item>([](auto one) { one.setKey("a"); });
+  EXPECT_TRUE(check_state_machine<OnlyAnn>({item, {"ann", item}}));
+  EXPECT_THAT(check_state_machine<OnlyAnn>({item, {"bob", item}}).error().text(),
+              HasSubstr("no transaction has changed the state"));
+  EXPECT_THAT(check_state_machine<OnlyAnn>({{"eve", item}}).error().text(),
+              HasSubstr("SubmitterRule"));
+}
+
 struct CrewOfVersions : crew::Crew {
   Versions versions() const override { return {1, *newest}; }
   Transient<std::uint32_t> newest{*this, 1U};
 };
 
-TEST_F(StateUse, a_query_and_a_call_have_the_version_and_the_time_of_their_view) {
+TEST_F(StateUse, a_query_and_a_call_have_the_version_of_their_view) {
   CrewOfVersions state;
   ASSERT_TRUE(Engine::open(options(), state).value()->submit(crew::request("", "")).get());
-  *state.newest = 2;
+  state.newest.change() = 2;
   const auto replica = Replica::start(options(), {}, state).value();
   ASSERT_TRUE(replica->lead());
   std::atomic<int> begun = 0;
   std::promise<void> upgrading;
-  state.probes().on_read = [&, upgraded = upgrading.get_future().share()](const StateView& view) {
+  state.probes().on_read = [&, upgraded = upgrading.get_future().share()](const StateView&) {
     ++begun;
     upgraded.wait();
-    EXPECT_EQ(transaction_time(state).time_since_epoch().count(), state.stamp.in(view).getRank());
     return state.version();
   };
   std::promise<Result<Answer>> asked;

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "tests/library/crew.h"
+#include "tests/library/unchecked.h"
 #include "varve/client.h"
 #include "varve/state_check.h"
 #include "varve/watch.h"
@@ -19,12 +20,6 @@ std::int64_t expiries_of(Engine& engine, const crew::Crew& state, const std::str
   std::int64_t count = 0;
   engine.inspect([&] { count = state.rank_of(key); });
   return count;
-}
-
-// A start sees no plain member behind this type. These tests watch their states through such
-// members.
-StateMachine& unchecked(StateMachine& state) {
-  return state;
 }
 
 TEST(TimersInAnEngine, follow_the_clock_of_a_test_through_an_image_and_a_restart) {
@@ -45,6 +40,18 @@ TEST(TimersInAnEngine, follow_the_clock_of_a_test_through_an_image_and_a_restart
   ASSERT_TRUE(engine->advance_test_clock(10min));
   EXPECT_EQ(expiries_of(*engine, state, "lease"), 1);
   EXPECT_FALSE(engine->advance_test_clock(-1s));
+}
+
+TEST(TimersInAnEngine, R160_a_view_shows_the_expiries_of_an_advanced_clock) {
+  crew::Crew state;
+  const auto replica = Replica::start({.journal = "memory:expiries"}, {}, state).value();
+  ASSERT_TRUE(replica->lead());
+  for (int round = 1; round <= 30; ++round) {
+    ASSERT_TRUE(replica->submit(crew::request("deadline", "a", 1h / 1ms)).get());
+    ASSERT_TRUE(state.timers.in(*replica->view().state()).contains("a"));
+    ASSERT_TRUE(replica->advance_test_clock(2h));
+    ASSERT_EQ(state.items.in(*replica->view().state()).find("a")->getRank(), round);
+  }
 }
 
 TEST(TimersInAnEngine, bad_input_changes_nothing) {

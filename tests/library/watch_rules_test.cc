@@ -72,15 +72,14 @@ TEST_F(WatchRules, W1_a_backward_page_wakes_only_for_its_own_records) {
   EXPECT_THAT(heard_, ElementsAre("f=1 d=1 ", "g=1 f=1 ", "g=1 f=2 ", "f=2 d=1 ", "f=2 e=1 "));
 }
 
-TEST_F(WatchRules, W1_a_query_that_reads_the_time_runs_after_each_transaction) {
+TEST_F(WatchRules, W1_a_query_that_reads_the_time_runs_again_while_nobody_writes) {
+  const WallTime ends(std::chrono::microseconds(world().machine("rm3").clock().wall_us()) + 1h);
   for (const auto& one : states)
-    one->probes().on_read = [&crew = *one](const StateView&) {
-      return transaction_time(crew).time_since_epoch().count();
-    };
+    one->probes().on_read = [ends](const StateView&) { return (ends - query_time()) / 10s; };
   watch("hook", "");
-  change("put", "a", 1);
-  change("put", "b", 1);
-  EXPECT_EQ(heard_.size(), 3U);
+  const std::size_t before = heard_.size();
+  pass(30s);
+  EXPECT_EQ(heard_.size(), before + 3);
 }
 
 TEST_F(WatchRules, W5_an_answer_that_depends_on_the_caller_is_not_shared) {

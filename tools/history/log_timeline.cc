@@ -139,6 +139,11 @@ void LogTimeline::add_record(const FrameHeader& header, Bytes record) {
       return;
     case FrameKind::kChecksums:
       return;
+    case FrameKind::kFeatureVersion:
+      if (const auto feature = decode_feature_version(record))
+        event({"busy", "■", "feature version"},
+              fmt::format("The rules of feature version {} hold.", feature->version));
+      return;
     case FrameKind::kProgramVersion:
       if (const auto version = decode_program_version(record))
         event({"busy", "■", "program version"},

@@ -66,6 +66,7 @@ Result<void> Renumbering::apply(FrameKind kind, std::string& transaction) const 
     case FrameKind::kEpochStart:
     case FrameKind::kCheckpointMark:
     case FrameKind::kProgramVersion:
+    case FrameKind::kFeatureVersion:
     case FrameKind::kChecksums:
       break;  // these name no txid
   }

@@ -70,6 +70,12 @@ void print(const CheckpointMark& mark, JsonWriter& json) {
   json.end_object();
 }
 
+void print(const FeatureVersion& feature, JsonWriter& json) {
+  json.begin_object();
+  json.field("version", feature.version);
+  json.end_object();
+}
+
 void print(const ProgramVersion& version, JsonWriter& json) {
   json.begin_object();
   json.field("version", version.version);
@@ -136,6 +142,8 @@ std::string_view kind_name(FrameKind kind) {
       return "checkpoint_mark";
     case FrameKind::kProgramVersion:
       return "program_version";
+    case FrameKind::kFeatureVersion:
+      return "feature_version";
     case FrameKind::kExpiry:
       return "expiry";
     case FrameKind::kChecksums:
@@ -158,6 +166,8 @@ void print_control(FrameKind kind, Bytes transaction, JsonWriter& json) {
       return print_or_bytes(decode_checkpoint_mark(transaction), transaction, json);
     case FrameKind::kProgramVersion:
       return print_or_bytes(decode_program_version(transaction), transaction, json);
+    case FrameKind::kFeatureVersion:
+      return print_or_bytes(decode_feature_version(transaction), transaction, json);
     case FrameKind::kExpiry:
       return print_or_bytes(decode_expiry(transaction), transaction, json);
     case FrameKind::kChecksums:

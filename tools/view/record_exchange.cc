@@ -103,6 +103,8 @@ capnp::StructSchema control_type(FrameKind kind) {
       return capnp::Schema::from<schema::CheckpointMark>();
     case FrameKind::kProgramVersion:
       return capnp::Schema::from<schema::ProgramVersion>();
+    case FrameKind::kFeatureVersion:
+      return capnp::Schema::from<schema::FeatureVersion>();
     case FrameKind::kExpiry:
       return capnp::Schema::from<schema::Expiry>();
     case FrameKind::kChecksums:

@@ -5,12 +5,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <utility>
 
 #include "varve/detail/map_memory.h"
 #include "varve/detail/map_node.h"
+#include "varve/find_result.h"
 
 namespace varve::detail {
 
@@ -18,7 +18,7 @@ template <typename Value>
 class Cell : public InMapMemory {
  public:
   using Reference = const Value&;
-  using Found = const Value*;
+  using Found = FindPointer<Value>;
 
   static Cell* make(Value value, Generation born) { return new Cell(std::move(value), born); }
   static void destroy(const void* cell) { delete static_cast<const Cell*>(cell); }
@@ -48,7 +48,7 @@ class Cell<std::span<const std::byte>> {
  public:
   using Bytes = std::span<const std::byte>;
   using Reference = Bytes;
-  using Found = std::optional<Bytes>;
+  using Found = FindResult<Bytes>;
 
   static Cell* make(Bytes bytes, Generation born);  // smaller than 4 GiB
   static void destroy(const void* cell);

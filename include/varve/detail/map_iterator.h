@@ -32,15 +32,24 @@ class MapIterator {
   explicit MapIterator(const TreeCursor& at) : at_(at) {}
 
   bool at_end() const { return at_.leaf == nullptr; }
-  const Key& key() const { return key_at<Key>(at_.leaf, at_.index); }
+  const Key& key() const { return key_at<Key>(leaf(), at_.index); }
   typename Cell<Value>::Reference value() const {
-    return cell_of<Value>(at_.leaf, at_.index)->value();
+    return cell_of<Value>(leaf(), at_.index)->value();
   }
   Entry operator*() const { return {key(), value()}; }
-  MapIterator& operator++() { return at_.step_and_fetch(), *this; }
+  MapIterator& operator++() {
+    if (!at_end()) at_.step_and_fetch();
+    return *this;
+  }
   bool operator==(std::default_sentinel_t) const { return at_end(); }
 
  private:
+  const Node* leaf() const {
+    if (at_end()) [[unlikely]]
+      throw_logic_error("the iterator is at the end of its map");
+    return at_.leaf;
+  }
+
   TreeCursor at_;
 };
 

@@ -24,6 +24,8 @@ class RangeState {
   // Only the keys that go on with these parts. The last part may be the beginning of a text.
   void match(const KeyParts& parts, bool is_prefix);
   void match_nothing() { matches_nothing_ = true; }
+  // Also all keys above those that match.
+  void extend_to_end() { has_keys_above_ = true; }
 
   // The functions of RecordRange.
   void after(const KeyParts& key);
@@ -41,7 +43,9 @@ class RangeState {
     std::size_t count = 0;  // without the limit
   };
   struct PageUse;
+  enum class Question : std::uint8_t { kSize, kEmpty, kHasMore };
 
+  std::size_t count_for(Question question, std::size_t limit) const;
   Found find(std::size_t limit) const;
   void note_read(KeyRead& read, std::size_t lowest, std::size_t count) const;
   void narrow(const KeyParts& key, bool from_above);
@@ -54,6 +58,7 @@ class RangeState {
   std::size_t limit_ = SIZE_MAX;
   bool goes_backwards_ = false;
   bool matches_nothing_ = false;
+  bool has_keys_above_ = false;
   bool has_start_ = false;           // after() was called
   bool turned_after_a_key_ = false;  // reversed() came after the last after()
   std::shared_ptr<PageUse> use_;     // of a page of a live map, and of its copies
@@ -83,6 +88,7 @@ class RangeCursor {
   std::shared_ptr<const LoopStart> start_;  // null: of a view, or by the old rules
   std::size_t left_ = 0;
   bool at_last_ = false;  // of the records that the range had, so start_ is given up
+  bool has_stepped_ = false;
   std::uint8_t cells_taken_ = 0;
   std::uint64_t changes_seen_ = 0;
   const capnp::word* record_ = nullptr;

@@ -65,6 +65,8 @@ std::optional<std::string> control_defect(const Frame& frame) {
       return error_of(decode_checkpoint_mark(transactions.bytes()));
     case FrameKind::kProgramVersion:
       return error_of(decode_program_version(transactions.bytes()));
+    case FrameKind::kFeatureVersion:
+      return error_of(decode_feature_version(transactions.bytes()));
     case FrameKind::kExpiry:
       return error_of(decode_expiry(transactions.bytes()));
     case FrameKind::kChecksums:

@@ -56,7 +56,7 @@ struct Operation {
   elements @5 :UInt32;
   # These come before the verb. A loop takes one step at each record, and raises its share.
   steps @6 :List(Operation);
-  enum Loop { none @0; ids @1; byShare @2; byShareBackwards @3; }
+  enum Loop { none @0; ids @1; byShare @2; byShareBackwards @3; chunks @4; firstThree @5; page @6; }
   loop @7 :Loop;
   # Each step may have an ending too.
   enum Ending { none @0; rollback @1; bug @2; }

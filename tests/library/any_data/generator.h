@@ -50,7 +50,7 @@ class Generator {
 
   // Small records with few keys, so that the steps meet each other.
   void add_steps(Operation::Builder made) {
-    made.setLoop(static_cast<Operation::Loop>(below(4)));
+    made.setLoop(static_cast<Operation::Loop>(below(7)));
     for (Operation::Builder step : made.initSteps(1 + below(below(8) == 0 ? 100 : 12))) {
       step.setVerb(below(2) == 0 ? Operation::Verb::PUT : static_cast<Operation::Verb>(below(8)));
       step.setMap(static_cast<std::uint8_t>(below(2) == 0 ? 0 : below(4)));

@@ -35,22 +35,28 @@ class Model {
   Reply take_steps(Operation::Reader operation) {
     using Loop = Operation::Loop;
     const auto steps = operation.getSteps();
+    const Loop loop = operation.getLoop();
+    const bool is_by_id = loop == Loop::IDS || loop == Loop::CHUNKS || loop == Loop::PAGE;
     std::multimap<Key, Key> order;
     for (const auto& [id, record] : maps_[0])
-      if (operation.getLoop() != Loop::NONE)
-        order.emplace(key_of(operation.getLoop() == Loop::IDS ? 0 : 2, record->root<Record>()), id);
+      if (loop != Loop::NONE) order.emplace(key_of(is_by_id ? 0 : 2, record->root<Record>()), id);
     std::vector<Key> ids;
     ids.reserve(order.size());
     for (const auto& [place, id] : order) ids.push_back(id);
-    if (operation.getLoop() == Loop::BY_SHARE_BACKWARDS) std::ranges::reverse(ids);
+    if (loop == Loop::BY_SHARE_BACKWARDS) std::ranges::reverse(ids);
+    // A page has three keys, and views::take three visits.
+    if (loop == Loop::PAGE && ids.size() > 3) ids.resize(3);
+    std::size_t visits_left = loop == Loop::FIRST_THREE ? 3 : ids.size();
     Reply reply;
     unsigned next = 0;
     for (const Key& id : ids) {
-      if (!maps_[0].contains(id)) continue;
+      if (!maps_[0].contains(id) || visits_left == 0) continue;
+      --visits_left;
       reply.data += text_of_visit(maps_[0].at(id)->root<Record>());
       put(0, maps_[0].at(id)->root<Record>(), raise_share);
       if (next < steps.size()) take_step(steps[next++]);
     }
+    if (loop == Loop::PAGE) reply.data += text_of_page(ids.size(), order.size() > 3);
     while (next < steps.size()) take_step(steps[next++]);
     take_step(operation);
     return reply;

@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <map>
+#include <ranges>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -87,6 +88,9 @@ inline void move_on(Record::Builder record) {
 inline void raise_share(Record::Builder record) {
   record.setShare(record.getShare() + 2);
 }
+inline std::string text_of_page(std::size_t size, bool has_more) {
+  return std::to_string(size) + (has_more ? " and more" : "");
+}
 inline std::string text_of_visit(Record::Reader record) {
   return kj::str(record.getId(), "=", record.getShare(), " ").cStr();
 }
@@ -115,15 +119,15 @@ class Program : public RecordState<Operation, Nothing, Record> {
 
   void reset() override {
     if (overrides_->reset == BaseCall::kFirst) RecordState::reset();
-    *count_ = ids.size();
+    count_.change() = ids.size();
     if (overrides_->reset == BaseCall::kLast) RecordState::reset();
     if (!overrides_->has_root) return;
     ids.put(Record::Reader());
-    ++*count_;
+    ++count_.change();
   }
   Result<void> finish_load() override {
     if (overrides_->finish_load == BaseCall::kFirst) TRY(RecordState::finish_load());
-    *count_ = by_share.size();
+    count_.change() += by_share.size();
     return overrides_->finish_load == BaseCall::kLast ? RecordState::finish_load() : ok();
   }
 
@@ -133,7 +137,7 @@ class Program : public RecordState<Operation, Nothing, Record> {
     const auto steps = operation.getSteps();
     Reply reply;
     unsigned next = 0;
-    const auto visit_all = [&](const auto& range) {
+    const auto visit_all = [&](auto&& range) {
       for (const Record::Reader record : range) {
         reply.data += text_of_visit(record);
         ids.change(record.getId(), raise_share);
@@ -143,6 +147,14 @@ class Program : public RecordState<Operation, Nothing, Record> {
     if (operation.getLoop() == Loop::IDS) visit_all(ids);
     if (operation.getLoop() == Loop::BY_SHARE) visit_all(by_share);
     if (operation.getLoop() == Loop::BY_SHARE_BACKWARDS) visit_all(by_share.all().reversed());
+    if (operation.getLoop() == Loop::CHUNKS)
+      for (auto chunk : ids | std::views::chunk(2)) visit_all(chunk);
+    if (operation.getLoop() == Loop::FIRST_THREE) visit_all(by_share | std::views::take(3));
+    if (operation.getLoop() == Loop::PAGE) {
+      const auto page = ids.all().first(3);
+      visit_all(page);
+      reply.data += text_of_page(page.size(), page.has_more());
+    }
     while (next < steps.size()) take_step(steps[next++]);
     take_step(operation);
     return reply;
@@ -150,7 +162,7 @@ class Program : public RecordState<Operation, Nothing, Record> {
 
   void take_step(Operation::Reader operation) {
     const Record::Reader record = operation.getRecord();
-    *count_ -= ids.size();
+    count_.change() -= ids.size();
     if (operation.getMap() == 0) change(ids, record.getId(), operation);
     if (operation.getMap() == 1) change(names, record.getName(), operation);
     if (operation.getMap() == 2) change(shares, record.getShare(), operation);
@@ -161,7 +173,7 @@ class Program : public RecordState<Operation, Nothing, Record> {
       change(strings, heap_name(record), operation);
       change(pairs, name_in_pair(record), operation);
     }
-    *count_ += ids.size();
+    count_.change() += ids.size();
     if (operation.getVerb() == Verb::VALUE) value.set(record);
     if (operation.getVerb() == Verb::LEASE) timers.set_lease(record.getName(), Timers::kLeaseMax);
     if (operation.getVerb() == Verb::CANCEL) timers.cancel(record.getName());

@@ -18,6 +18,7 @@
 #include <thread>
 #include <utility>
 
+#include "../unchecked.h"
 #include "tests_headers/jobs.capnp.h"
 #include "varve/client.h"
 #include "varve/record_state.h"
@@ -132,10 +133,10 @@ class OddProgram : public ::testing::Test {
   // Each start is one of another build.
   std::unique_ptr<varve::Engine> open(varve::StateMachine& state) {
     options_.build += "+";
-    return must(varve::Engine::open(options_, state));
+    return must(varve::Engine::open(options_, varve::unchecked(state)));
   }
   std::unique_ptr<varve::Replica> lead(varve::StateMachine& state) {
-    auto replica = must(varve::Replica::start(options_, roles_, state));
+    auto replica = must(varve::Replica::start(options_, roles_, varve::unchecked(state)));
     must(replica->lead());
     return replica;
   }

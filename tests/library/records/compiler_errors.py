@@ -41,6 +41,7 @@ MISTAKES = {
     'pairs.equal_to(7, "a", 1)': "no more than the key has",
     'by_name.equal_to("a", 7)': "no more than the key has",
     "pairs.starting_with(7)": "must end with a text",
+    "varve::Transient<Item*> cache{*this}; *cache": "declare the pointer const",
 }
 
 

@@ -63,7 +63,7 @@ TEST(MapMemory, a_value_keeps_a_large_alignment) {
   PersistentMap<int, Line> map;
   for (int key = 0; key < 10; ++key) {
     map.put(key, {});
-    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(map.find(key)) % 128, 0U);
+    EXPECT_EQ(reinterpret_cast<std::uintptr_t>(&*map.find(key)) % 128, 0U);
   }
 }
 

@@ -156,6 +156,61 @@ TEST_F(MapSlips, R151_a_page_may_be_asked_before_each_loop) {
   EXPECT_TRUE(items_.empty());
 }
 
+TEST_F(MapSlips, R151_a_page_keeps_its_answers_after_a_loop) {
+  fill(3);
+  const auto page = items_.all().first(2);
+  EXPECT_TRUE(page.has_more());
+  for (const Item::Reader one : page) items_.erase(one.getId());
+  EXPECT_EQ(page.size(), 2U);
+  items_.erase(2);
+  EXPECT_TRUE(page.has_more());
+  EXPECT_FALSE(page.empty());
+  items_.put(item(9));
+  EXPECT_FALSE(page.has_more()) << "or a loop that waits for this answer would never end";
+}
+
+TEST_F(MapSlips, R151_taking_the_first_record_is_no_loop) {
+  fill(5);
+  const auto page = items_.all().first(2);
+  while (!page.empty()) items_.erase((*page.begin()).getId());
+  EXPECT_TRUE(items_.empty());
+}
+
+TEST_F(MapSlips, R151_the_size_of_one_loop_is_not_taken_for_that_of_the_next) {
+  fill(3);
+  const auto page = items_.all().first(2);
+  EXPECT_EQ(page.size(), 2U);
+  for (const Item::Reader one : page) items_.erase(one.getId());
+  EXPECT_EQ(page.size(), 2U);
+  EXPECT_THROW((void)page.begin(), std::logic_error);
+}
+
+TEST_F(MapSlips, what_find_has_not_found_throws) {
+  fill(2);
+  EXPECT_THROW((void)items_.find(2)->getCount(), std::logic_error);
+  EXPECT_THROW((void)*items_.in(*freeze()).find(2), std::logic_error);
+  PersistentMap<int, int> numbers;
+  PersistentMap<int, Bytes> bytes;
+  EXPECT_THROW((void)*numbers.find(1), std::logic_error);
+  EXPECT_THROW((void)bytes.find(1)->size(), std::logic_error);
+  EXPECT_THROW((void)*++numbers.begin(), std::logic_error);
+}
+
+TEST_F(MapSlips, the_result_of_find_works_as_an_optional) {
+  fill(2);
+  const std::optional<Item::Reader> plain = items_.find(1);
+  auto found = items_.empty() ? std::nullopt : items_.find(2);
+  EXPECT_TRUE(found == std::nullopt);
+  found = plain;
+  EXPECT_EQ((items_.empty() ? plain : found).value().getId(), 1U);
+  EXPECT_EQ(found.transform(&Item::Reader::getId), 1U);
+  const auto before = [this](Item::Reader one) { return items_.find(one.getId() - 1); };
+  EXPECT_EQ(found.and_then(before)->getId(), 0U);
+  EXPECT_EQ(items_.find(2).or_else([&] { return items_.find(1); })->getId(), 1U);
+  const Item::Reader& kept = *items_.find(1);
+  EXPECT_EQ(kept.getId(), 1U);
+}
+
 TEST_F(MapSlips, R151_a_loop_over_the_copy_of_a_page_counts) {
   fill(150);
   const auto page = items_.all().first(100);

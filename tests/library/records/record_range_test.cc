@@ -50,10 +50,14 @@ class RecordRanges : public ::testing::Test, public RecordState<warehouse::Chang
   RecordIndex<decltype(items_), as_small> by_small_{items_};
   RecordIndex<decltype(items_), with_size> by_size_{items_};
 
-  static_assert(std::ranges::forward_range<decltype(items_)> &&
-                std::ranges::forward_range<const decltype(by_small_)> &&
-                std::ranges::forward_range<decltype(items_)::Range> &&
-                std::ranges::borrowed_range<decltype(items_)::Ranged>);
+  // A second pass over a live map would meet other records than the first.
+  static_assert(!std::ranges::forward_range<decltype(items_)> &&
+                !std::ranges::forward_range<const decltype(by_small_)> &&
+                !std::ranges::forward_range<decltype(items_.from(1))> &&
+                !std::ranges::sized_range<const decltype(items_)> &&
+                !std::ranges::sized_range<decltype(by_small_.from(1).first(1))> &&
+                std::ranges::forward_range<decltype(items_)::All> &&
+                std::ranges::borrowed_range<decltype(items_.all())>);
   // A program may recurse in a loop over a range, so the range must stay small.
   static_assert(sizeof(decltype(items_)::Ranged) + sizeof(decltype(items_)::Ranged::Iterator) <=
                 800);
@@ -69,6 +73,44 @@ TEST_F(RecordRanges, algorithms_and_views_take_a_map_an_index_and_a_range) {
   EXPECT_EQ(std::ranges::distance(items_.from(3)), 4);
   EXPECT_EQ(ids_of(items_.all().after(2) | std::views::filter(is_even)), Ids({4, 6}));
   EXPECT_EQ(ids_of(items_ | std::views::drop(1) | std::views::take(2)), Ids({2, 3}));
+  EXPECT_EQ(std::ranges::max(items_, {}, &Item::Reader::getCount).getId(), 2U);
+  const auto names = std::views::transform(&Item::Reader::getName) | std::views::take(2);
+  EXPECT_EQ((items_ | names | std::ranges::to<std::vector>()).size(), 2U);
+  EXPECT_EQ((by_small_.from(1) | names | std::ranges::to<std::vector>()).size(), 2U);
+}
+
+TEST_F(RecordRanges, a_loop_may_erase_through_each_view) {
+  Ids seen;
+  for (const Item::Reader item : items_ | std::views::take(6)) {
+    seen.push_back(item.getId());
+    items_.erase(item.getId() + 1);
+  }
+  EXPECT_EQ(seen, Ids({1, 3, 5}));
+  auto odd = items_ | std::views::filter([](Item::Reader item) { return item.getId() % 2 == 1; });
+  EXPECT_EQ(ids_of(odd), seen);
+  items_.erase(1);
+  EXPECT_EQ(ids_of(odd), Ids({3, 5}));
+  for (std::uint64_t id = 1; id <= 7; ++id) put(id, 0);
+  for (const auto chunk : by_small_ | std::views::chunk(2))
+    for (const Item::Reader item : chunk) items_.erase(item.getId());
+  EXPECT_TRUE(items_.empty());
+}
+
+TEST_F(RecordRanges, an_index_begins_at_a_key) {
+  EXPECT_EQ(ids_of(by_small_.from(1)), Ids({2, 5, 3, 6}));
+  EXPECT_EQ(ids_of(by_small_.from(2).first(1)), Ids({3}));
+  EXPECT_EQ(ids_of(by_small_.in(*freeze()).from(1).reversed()), Ids({6, 3, 5, 2}));
+  EXPECT_EQ(ids_of(by_small_.from(0).after({1, 2})), Ids({5, 3, 6}));
+  EXPECT_EQ(ids_of(by_size_.from(5)), Ids({5, 6}));
+  EXPECT_EQ(ids_of(by_size_.from({Size{4}, 1})), Ids({5, 6}));
+  EXPECT_TRUE(by_size_.from(7).empty());
+  Ids seen;
+  for (const Item::Reader item : by_small_.from(1)) {
+    seen.push_back(item.getId());
+    put(5, 0);  // leaves the range
+    put(3, 9);
+  }
+  EXPECT_EQ(seen, Ids({2, 3, 6}));
 }
 
 TEST_F(RecordRanges, a_long_range_of_an_index_has_each_record_in_both_directions) {

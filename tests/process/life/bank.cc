@@ -57,7 +57,7 @@ class Bank : public varve::RecordState<Operation, Query> {
   // Refuses each second attempt of the HTTP clients, also a repeat.
   varve::Result<void> by_turns(Operation::Reader operation) {
     if (operation.isDeposit() && operation.getDeposit().getAccount().startsWith("web-") &&
-        (*attempts_)++ % 2 == 0)
+        attempts_.change()++ % 2 == 0)
       return varve::fail(varve::ErrorCode::kBusy, "not this time");
     return {};
   }

@@ -31,7 +31,7 @@ class Tenants final : public varve::RecordState<Edit, Question> {
     if (edit.isBug()) throw std::runtime_error(edit.getBug());
     if (edit.isTimer()) timers_.set_at(edit.getTimer(), transaction_time(*this));
     if (edit.isPut()) notes_.put(edit.getPut());
-    if (edit.isSpoilImages()) *spoils_images_ = edit.getSpoilImages();
+    if (edit.isSpoilImages()) **spoils_images_ = edit.getSpoilImages();
     return {};
   }
 
@@ -45,7 +45,7 @@ class Tenants final : public varve::RecordState<Edit, Question> {
   void save(std::shared_ptr<const varve::StateView> view, varve::ImageSink& sink) const override {
     RecordState::save(view, sink);
     const auto produce = [this, view](varve::RecordBuffer& /*chunk*/) {
-      if (*spoils_images_) throw std::runtime_error(text_of(notes_.in(*view)));
+      if (**spoils_images_) throw std::runtime_error(text_of(notes_.in(*view)));
       return false;
     };
     sink.add_section({.id = 100, .name = "spoilt", .required = false}, {produce});
@@ -59,7 +59,8 @@ class Tenants final : public varve::RecordState<Edit, Question> {
   varve::Timers timers_{*this, "poisons", [this](const std::string& key) { poison_.strike(key); }};
   varve::Calls<Question> calls_{
       *this, [this](varve::Call& call, Question::Reader ask) { return query(call.view(), ask); }};
-  varve::Transient<std::atomic<bool>> spoils_images_{*this, false};
+  varve::Transient<const std::unique_ptr<std::atomic<bool>>> spoils_images_{
+      *this, std::make_unique<std::atomic<bool>>()};
 };
 
 }  // namespace

@@ -4,7 +4,7 @@
 namespace varve {
 
 std::uint32_t newest_level() {
-  return kChecksumLevel + 1;
+  return kLoopLevel + 1;
 }
 
 }  // namespace varve

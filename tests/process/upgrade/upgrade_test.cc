@@ -122,7 +122,7 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
 
   const Ran early = ha({"finalize-upgrade"});
   EXPECT_EQ(early.status, 1);
-  EXPECT_THAT(early.output, HasSubstr("feature version 6: rm3 has an older release"));
+  EXPECT_THAT(early.output, HasSubstr("feature version 7: rm3 has an older release"));
 
   // Until then there is a way back.
   nodes_[0]->terminate();
@@ -135,7 +135,7 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
 
   const Ran raised = ha({"finalize-upgrade"});
   EXPECT_EQ(raised.status, 0) << raised.output;
-  EXPECT_THAT(raised.output, HasSubstr("the log has feature version 7 now"));
+  EXPECT_THAT(raised.output, HasSubstr("the log has feature version 8 now"));
   // Without the second node, the third must have the record of the new level.
   EXPECT_EQ(nodes_[1]->terminate(), 0);
   wait_for_work();
@@ -146,11 +146,11 @@ TEST_F(UpgradeTest, one_by_one_and_back_until_it_is_finalized) {
   replicas_[2] = start_replica(2, built_path("tests/process/upgrade/upgrade_replica"));
   replicas_[2]->wait_until([&] { return entries_of(*replicas_[2]) > 0; });  // or until it ends
   ASSERT_EQ(entries_of(*replicas_[2]), 0u) << "it runs on a log that it cannot read";
-  EXPECT_THAT(replicas_[2]->output(), HasSubstr("reads up to feature version 6"));
+  EXPECT_THAT(replicas_[2]->output(), HasSubstr("reads up to feature version 7"));
   EXPECT_EQ(nodes_[2]->terminate(), 0);
   nodes_[2]->program.clear();
   nodes_[2]->launch();
-  EXPECT_TRUE(nodes_[2]->wait_until_says("reads up to feature version 6"))
+  EXPECT_TRUE(nodes_[2]->wait_until_says("reads up to feature version 7"))
       << nodes_[2]->process().output();
   nodes_[2]->kill();
   nodes_[2]->program = built_path("tests/process/upgrade/next_journalnode");
