@@ -196,6 +196,7 @@ struct Status {
   struct Behind {
     std::uint64_t transactions = 0;
     std::chrono::microseconds time{0};
+    bool awaits_leader = false;  // a leader of another build has not confirmed the next one yet
   } behind;
 
   struct Checkpoint {

@@ -30,12 +30,21 @@ class FindResult : public std::optional<T> {
   const T* operator->() const {
     if (this->has_value()) [[likely]]
       return Optional::operator->();
-    detail::refuse_missing_record();
-    static const T defaults{};
-    return &defaults;
+    if constexpr (std::is_default_constructible_v<T>) {
+      detail::refuse_missing_record();
+      static const T defaults{};
+      return &defaults;
+    } else {
+      detail::throw_logic_error("find() has found no record");
+    }
   }
 
-  // The functions of std::optional refuse a callback that returns a FindResult.
+  // Those of std::optional would lose the check, or refuse a callback that returns a FindResult.
+  template <typename Map>
+  auto transform(Map&& map) const -> FindResult<std::decay_t<std::invoke_result_t<Map, const T&>>> {
+    if (!this->has_value()) return std::nullopt;
+    return std::invoke(std::forward<Map>(map), **this);
+  }
   template <typename Next>
   auto and_then(Next&& next) const -> std::decay_t<std::invoke_result_t<Next, const T&>> {
     if (!this->has_value()) return std::nullopt;

@@ -96,6 +96,7 @@ class RecordIndex final : public IndexedRecords<Map, key_of> {
   using typename Indexed::Entry;
   using typename Indexed::Key;
   using typename Indexed::Reader;
+  using Ranged = RecordRange<Reader, Entry, detail::NoValue, true>;
   static constexpr bool kIsLiveMap = true;
 
   // Declare an index after its map, as a member of the same state.

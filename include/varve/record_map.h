@@ -42,6 +42,7 @@ class RecordMap final : public Records<Record, key_of> {
   using Builder = typename Record::Builder;
   using All = Records<Record, key_of>;
   using Key = typename Records<Record, key_of>::Key;
+  using Ranged = RecordRange<Reader, Key, Bytes, true>;
   static constexpr bool kIsLiveMap = true;
 
   // `state`: the RecordState that has this map as a member. `name`: in images and for viewers. An

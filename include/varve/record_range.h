@@ -99,9 +99,9 @@ class RecordRange : detail::HidesSizeOfKj {
     return page;
   }
 
-  // After a loop over a page of first(), these three give their answers from before that loop. When
-  // the program asks again after a further change of the map, the page looks anew. A page whose
-  // size() was asked before and after a loop that changed it throws at a further loop.
+  // After a loop over a page of first() that has changed the map, these three give their answers
+  // from before that loop. size() and empty() look anew if the program has asked them before the
+  // loop too. Each looks anew when the program asks again after a further change.
   std::size_t size() const { return state_.size(); }
   bool empty() const { return state_.empty(); }
   // Whether first() has left records out.

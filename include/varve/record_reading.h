@@ -72,7 +72,10 @@ class Records : detail::HidesSizeOfKj {
   template <bool kIsLive>
   struct RangeOf : detail::HidesSizeOfKj {
     IteratorOf<kIsLive> first;
-    IteratorOf<kIsLive> begin() const { return first; }
+    IteratorOf<kIsLive> begin() const {
+      IteratorOf<kIsLive> at = first;
+      return at.at_.refresh(), at;
+    }
     std::default_sentinel_t end() const { return {}; }
   };
   // A RecordMap hides this constant, and so its loops get the iterators of a live map.

@@ -10,10 +10,12 @@
 //
 // A Transient belongs to the log once apply(), reset() or finish_load() has called its change():
 //
-// - A load, and the undo of a transaction that has called change(), rebuild the value. Varve gives
-//   it the value of its constructor again, and calls reset() and finish_load(). If reset() has put
-//   records, Varve restores the value again before finish_load(), which will count those records.
-//   That needs arguments that can be copied; otherwise reset() must clear the value.
+// - A load, and the undo of a transaction that has called change(), rebuild the value by reset()
+// and
+//   finish_load(). Before that, Varve gives it the value of its constructor again, if the arguments
+//   are numbers or a T, and the program has not changed it before the start.
+// - If reset() puts records, finish_load() will count those too. So its first change() also gets
+//   the constructor's value. A new state then gets that call as well, so that all replicas agree.
 // - It has the threads of a live map. In a query, or on another thread, it throws std::logic_error.
 //
 // To share an object with other threads, such as a counter for your metrics, use
@@ -24,6 +26,8 @@
 #include <concepts>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <shared_mutex>
 #include <type_traits>
 #include <utility>
 
@@ -45,7 +49,9 @@ class TransientGuard {
     if (belongs_to_log_.load(std::memory_order_relaxed)) check_thread();
   }
   void begin_change();
-  void restore() const;
+  void restore();
+  // While `is_due`, the next change() restores the value first.
+  void restore_at_change(bool is_due) { is_restore_due_ = is_due && belongs_to_log_; }
 
  private:
   void check_thread() const;
@@ -53,14 +59,23 @@ class TransientGuard {
   const StateMachine& state_;
   const MapSet* const maps_;  // null: the state is no RecordState
   const std::function<void()> restore_;
+  std::atomic<bool> is_configured_ = false;  // changed outside the log, so restore_ would lose that
+  std::atomic<bool> is_restore_due_ = false;
   std::atomic<bool> belongs_to_log_ = false;
 };
 
+template <typename T, typename... Kinds>
+concept AnyOf = (std::same_as<T, Kinds> || ...);
+
+// A class of the program that has lock() may hold state too.
 template <typename T>
-concept IsLock = requires(T& lock) {
-  lock.lock();
-  lock.unlock();
-};
+concept IsLock = AnyOf<T, std::mutex, std::recursive_mutex, std::timed_mutex,
+                       std::recursive_timed_mutex, std::shared_mutex, std::shared_timed_mutex>;
+
+// Any other argument may refer to something that is gone by the time of a rebuild.
+template <typename Argument, typename T>
+concept IsKeptArgument = std::is_arithmetic_v<Argument> || std::is_enum_v<Argument> ||
+    (std::same_as<Argument, T>&& std::copy_constructible<T>);
 
 template <typename T>
 concept IsPointer = std::is_pointer_v<T> || requires {
@@ -71,7 +86,7 @@ concept IsPointer = std::is_pointer_v<T> || requires {
 
 template <typename T>
 class Transient {
-  // A lock holds no state, so each thread may take it without change().
+  // A mutex holds no state, so each thread may take it without change().
   using Shown = std::conditional_t<detail::IsLock<T>, T, const T>;
 
  public:
@@ -99,7 +114,7 @@ class Transient {
   template <typename... Arguments>
   std::function<void()> restorer(const Arguments&... arguments) {
     constexpr bool kCanRepeat = !std::is_const_v<T> &&
-                                (std::copy_constructible<std::decay_t<const Arguments>> && ...) &&
+                                (detail::IsKeptArgument<Arguments, T> && ...) &&
                                 std::constructible_from<T, const Arguments&...>;
     if constexpr (kCanRepeat && std::is_move_assignable_v<T>) {
       return [this, ... kept = arguments] { value_ = construct(kept...); };

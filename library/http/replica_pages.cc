@@ -157,8 +157,9 @@ void ReplicaMirror::note_load(const std::string& progress) {
 void ReplicaMirror::note(Status status, Time at) {
   constexpr std::chrono::milliseconds kClose{500};
   const std::scoped_lock lock(mutex_);
-  if (status.role == Status::Role::kActive || (status_ && status.behind.time < kClose))
-    has_caught_up_ = true;
+  // Under steady writes, a standby that waits for a leader of 0.9.0 never gets closer (R170).
+  const bool is_close = status.behind.time < kClose || status.behind.awaits_leader;
+  if (status.role == Status::Role::kActive || (status_ && is_close)) has_caught_up_ = true;
   status_ = std::move(status);
   status_at_ = at;
 }

@@ -21,22 +21,49 @@ std::size_t MapSet::add(RecordTable& map) {
 }
 
 void MapSet::restore_transients() {
-  for (const TransientGuard* transient : transients_) transient->restore();
+  for (TransientGuard* transient : transients_) transient->restore();
 }
 
-// Other records replace those of reset(), and finish_load() then counts all records. So what
-// reset() has counted must go. Without records, reset() has made the right values for empty maps.
+// finish_load() counts all records, so what reset() has counted of its own must go. A Transient
+// that finish_load() leaves alone keeps its value. Without records, each value is right for empty
+// maps.
 void MapSet::forget_first_records() {
-  if (usage().records > 0) restore_transients();
+  const bool has_records = usage().records > 0;
+  for (TransientGuard* transient : transients_) transient->restore_at_change(has_records);
+}
+
+Result<void> MapSet::call_finish_load() {
+  KJ_DEFER(for (TransientGuard* transient : transients_) transient->restore_at_change(false));
+  return state_.finish_load();
+}
+
+// Calls finish_load() for the present records, which stay as they are.
+void MapSet::rebuild_transients() {
+  phase_ = Phase::kTransaction;
+  const Result<void> rebuilt = call_finish_load();
+  check_is_whole();
+  undo_maps();
+  if (!rebuilt) throw std::runtime_error("rebuilding by finish_load(): " + rebuilt.error().text());
 }
 
 void MapSet::begin_load() {
-  reset();
+  call_reset();
   forget_first_records();
   is_loading_ = true;
 }
 
 void MapSet::reset() {
+  const std::atomic_ref has_touched(MachineHooks::of(state_).has_touched_transient);
+  has_touched = false;
+  call_reset();
+  if (!has_touched || usage().records == 0) return;
+  // An undo and a load take these values from finish_load(), so a new state must too.
+  KJ_DEFER(abandon());
+  forget_first_records();
+  rebuild_transients();
+}
+
+void MapSet::call_reset() {
   is_rebuilding_ = true;
   KJ_DEFER(is_rebuilding_ = false);
   std::vector<std::pair<std::uint64_t, std::uint64_t>> constructed;  // records, and their checksum
@@ -72,7 +99,7 @@ Result<void> MapSet::finish_load() {
   TRY(finish_maps());
   is_rebuilding_ = true;
   KJ_DEFER(is_rebuilding_ = false);
-  return state_.finish_load();
+  return call_finish_load();
 }
 
 Result<void> MapSet::finish_maps() {
@@ -163,12 +190,7 @@ void MapSet::undo() {
     check_is_whole();
     forget_first_records();
     undo_maps();
-    phase_ = Phase::kTransaction;
-    const Result<void> rebuilt = state_.finish_load();
-    check_is_whole();
-    undo_maps();
-    if (!rebuilt)
-      throw std::runtime_error("finish_load() after an undo: " + rebuilt.error().text());
+    rebuild_transients();
   }
   reclaim();
 }

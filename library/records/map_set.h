@@ -34,9 +34,9 @@ class MapSet {
   const std::vector<RecordTable*>& maps() const { return maps_; }
   // Returns the place of `map` in maps().
   std::size_t add(RecordTable& map);
-  void add(const TransientGuard& transient) { transients_.push_back(&transient); }
+  void add(TransientGuard& transient) { transients_.push_back(&transient); }
 
-  // Clears the maps, restores the Transients, and then calls the program's reset().
+  // Makes the state before the first transaction.
   void reset();
   void clear_maps();
   // Resets the state. The maps take chunks from now on, and show them after finish_maps().
@@ -89,8 +89,12 @@ class MapSet {
  private:
   enum class Phase : std::uint8_t { kOutside, kTransaction, kUndo };
 
+  // Clears the maps, restores the Transients, and then calls the program's reset().
+  void call_reset();
   void restore_transients();
   void forget_first_records();
+  Result<void> call_finish_load();
+  void rebuild_transients();
   // Returns false if a transaction has changed them.
   bool restore_fixed();
   void undo();
@@ -106,7 +110,7 @@ class MapSet {
   const RecordTable* constructed_ = nullptr;     // a map whose records the first reset() dropped
   std::vector<ObjectBytes> members_;
   std::vector<Fixed> fixed_;
-  std::vector<const TransientGuard*> transients_;
+  std::vector<TransientGuard*> transients_;
   bool is_rebuilding_ = false;
   Phase phase_ = Phase::kOutside;
   bool is_torn_ = false;

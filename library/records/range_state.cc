@@ -22,9 +22,8 @@ namespace varve::detail {
 struct RangeState::PageUse {
   std::mutex mutex;
   std::array<bool, 3> was_asked_first{};    // for each Question: before the first loop
-  bool has_given_old_size = false;          // which the program may take for that of the next loop
   std::optional<std::size_t> count_before;  // without the limit, when the loop began
-  bool has_stepped = false;                 // so the program has not just taken *begin()
+  bool has_changed_map = false;             // the loop has gone on after a change
   // For each Question: the map's changes when the program first asked it after the loop.
   std::array<std::optional<std::uint64_t>, 3> changes_asked;
 };
@@ -102,16 +101,18 @@ std::size_t RangeState::count_for(Question question, std::size_t limit) const {
     was_asked_first = true;
     return count;
   }
-  const bool keeps_all =
-      use_->has_stepped && feature_version_of(source_->watched.map->state()) >= kVersionOfLoopRules;
-  if (!keeps_all && (question != Question::kHasMore || was_asked_first)) return count;
+  // A program that asks before a loop may be asking for the next loop now. That is so for
+  // `while (!page.empty())`. Only has_more() is about what comes after a page.
+  const bool is_of_changes =
+      use_->has_changed_map &&
+      feature_version_of(source_->watched.map->state()) >= kVersionOfLoopRules;
+  const bool keeps = question == Question::kHasMore ? is_of_changes || !was_asked_first
+                                                    : is_of_changes && !was_asked_first;
+  if (!keeps) return count;
   // The loop's answer holds until the next change, or `while (page.has_more())` would never end.
   std::optional<std::uint64_t>& asked = use_->changes_asked.at(std::to_underlying(question));
   if (!asked) asked = *source_->changes;
-  if (asked != *source_->changes) return count;
-  if (question == Question::kSize && was_asked_first)
-    use_->has_given_old_size = std::min(count, limit_) != std::min(*use_->count_before, limit_);
-  return *use_->count_before;
+  return asked == *source_->changes ? *use_->count_before : count;
 }
 
 RangeState::Found RangeState::find(std::size_t limit) const {
@@ -159,12 +160,8 @@ RangeCursor::RangeCursor(const RangeState& range)
   const RangeState::Found found = range.find(range.limit_);
   if (range.use_ != nullptr) {
     const std::scoped_lock lock(range.use_->mutex);
-    if (range.use_->has_given_old_size)
-      throw std::logic_error(
-          "size() of a page has told of its last loop, and not of this loop: call first() anew "
-          "for each loop");
     range.use_->count_before = found.count;
-    range.use_->has_stepped = false;
+    range.use_->has_changed_map = false;
     range.use_->changes_asked = {};
   }
   start(found);
@@ -180,9 +177,9 @@ void RangeCursor::start(const RangeState::Found& found) {
 
 void RangeCursor::step() {
   if (at_end()) return;
-  if (rest_.use_ != nullptr && !std::exchange(has_stepped_, true)) {
+  if (rest_.use_ != nullptr && *rest_.source_->changes != changes_seen_) {
     const std::scoped_lock lock(rest_.use_->mutex);
-    rest_.use_->has_stepped = true;
+    rest_.use_->has_changed_map = true;
   }
   --rest_.limit_;
   --left_;

@@ -132,6 +132,16 @@ void MapCursor::step() {
   arrive();
 }
 
+void MapCursor::refresh() {
+  if (start_ == nullptr || !start_->has_changed ||
+      feature_version_of(source_.watched.map->state()) < kVersionOfLoopRules)
+    return;
+  if (const capnp::word* const present = record_with(source_, key_in(source_, at_)))
+    record_ = present;
+  else
+    step();
+}
+
 void MapCursor::arrive() {
   record_ = at_.leaf == nullptr ? nullptr : lend_record(source_, record_at(at_.leaf, at_.index));
   if (source_.changes != nullptr) changes_seen_ = *source_.changes;

@@ -32,14 +32,19 @@ void TransientGuard::check_thread() const {
 void TransientGuard::begin_change() {
   if (belongs_to_log_.load(std::memory_order_relaxed)) check_change(state_, kTransientName);
   // The program may change a setting or a cache of its own on any thread.
-  if (!is_driven(state_) || maps_ == nullptr || !maps_->runs_program()) return;
+  if (!is_driven(state_) || maps_ == nullptr || !(maps_->runs_program() || is_restore_due_)) {
+    if (!belongs_to_log_) is_configured_ = true;
+    return;
+  }
+  if (is_restore_due_) restore();
   belongs_to_log_.store(true, std::memory_order_relaxed);
   std::atomic_ref(MachineHooks::of(state_).has_touched_transient)
       .store(true, std::memory_order_relaxed);
 }
 
-void TransientGuard::restore() const {
-  if (belongs_to_log_.load(std::memory_order_relaxed) && restore_) restore_();
+void TransientGuard::restore() {
+  is_restore_due_ = false;
+  if (belongs_to_log_ && !is_configured_ && restore_) restore_();
 }
 
 }  // namespace varve::detail

@@ -291,6 +291,7 @@ void Standby::report(Status& status) const {
     status.behind.transactions = status.committed.value - state_.applied().value;
     status.behind.time =
         std::chrono::duration_cast<std::chrono::microseconds>(follower_->behind_for());
+    status.behind.awaits_leader = follower_->awaits_leader();
   }
   if (opened_.journal.get() == nullptr) return;
   const JournalStatus journal = opened_.journal->status();

@@ -203,6 +203,20 @@ TEST(ReplicaReadiness, ends_at_a_refused_write_and_not_at_a_full_disk) {
   EXPECT_EQ(mirror.look(now).problem, "");
 }
 
+TEST(ReplicaReadiness, R170_a_standby_that_only_awaits_its_leader_has_caught_up) {
+  ReplicaMirror mirror;
+  const ReplicaMirror::Time now = ReplicaMirror::now();
+  Status status;
+  status.role = Status::Role::kStandby;
+  status.behind = {.transactions = 5, .time = std::chrono::milliseconds(1500)};
+  mirror.note(status, now);
+  mirror.note(status, now);
+  EXPECT_THAT(mirror.look(now).problem, HasSubstr("it catches up"));
+  status.behind.awaits_leader = true;
+  mirror.note(status, now);
+  EXPECT_EQ(mirror.look(now).problem, "");
+}
+
 TEST_F(ServiceTest, leads_at_once_on_a_directory_and_serves_metrics_without_a_node) {
   start(small("journal = 'file://@/journal'\nhttp = '127.0.0.1:0'"));
   EXPECT_EQ(service_->node(), nullptr);

@@ -176,6 +176,50 @@ TEST_F(StateMembers, R150_a_rebuild_counts_the_first_record_once) {
   EXPECT_EQ(code_of(*Engine::open(options(), second).value(), "put", "d", 10), 1130U);
 }
 
+TEST_F(StateMembers, R150_a_rebuild_loses_no_setting) {
+  struct Quota {
+    int limit = 0;
+    int used = 0;
+  };
+  struct Configured final : Plain {
+    Configured() { quota.change().limit = 100; }
+    void reset() override {
+      quota.change().used = 0;
+      step.change() = 20;
+      items.put(crew::Item::Reader());
+    }
+    Reply apply(TxId /*txid*/, crew::Request::Reader order) override {
+      quota.change().used += *step;
+      if (order.getVerb() == "rollback") throw Rollback({});
+      return {.code = static_cast<std::uint64_t>(quota->limit - quota->used)};
+    }
+    Transient<Quota> quota{*this};
+    Transient<int> step{*this};
+  } state;
+  const auto engine = Engine::open(options(), state).value();
+  EXPECT_EQ(code_of(*engine, "rollback", "", 0), 0U);
+  EXPECT_EQ(code_of(*engine, "", "", 0), 80U);
+}
+
+TEST_F(StateMembers, R150_a_new_state_has_the_transients_of_a_rebuilt_one) {
+  struct Uncounted final : Summing {
+    void reset() override {
+      sum.change() = 7;
+      items.put({}, [](crew::Item::Builder root) { root.setRank(100); });
+    }
+  } state;
+  const auto engine = Engine::open(options(), state).value();
+  const std::uint64_t at_first = code_of(*engine, "", "", 0);
+  EXPECT_EQ(code_of(*engine, "rollback", "b", 5), 7U);
+  EXPECT_EQ(code_of(*engine, "", "", 0), at_first);
+}
+
+struct LockedCache : std::mutex {
+  int total = 0;
+};
+static_assert(
+    std::is_same_v<decltype(*std::declval<Transient<LockedCache>&>()), const LockedCache&>);
+
 TEST_F(StateMembers, R116_a_transient_that_apply_changes_throws_elsewhere) {
   Summing state;
   const auto replica = Replica::start(options(), {}, state).value();

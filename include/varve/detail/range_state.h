@@ -88,7 +88,6 @@ class RangeCursor {
   std::shared_ptr<const LoopStart> start_;  // null: of a view, or by the old rules
   std::size_t left_ = 0;
   bool at_last_ = false;  // of the records that the range had, so start_ is given up
-  bool has_stepped_ = false;
   std::uint8_t cells_taken_ = 0;
   std::uint64_t changes_seen_ = 0;
   const capnp::word* record_ = nullptr;

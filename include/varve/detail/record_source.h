@@ -59,6 +59,8 @@ class MapCursor {
   // Throws std::logic_error at the end.
   const capnp::word* checked_record() const;
   void step();
+  // For a loop that begins later than its cursor was made: looks the record up again.
+  void refresh();
   bool operator==(const MapCursor& other) const;
 
  private:

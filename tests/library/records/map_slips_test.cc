@@ -176,13 +176,34 @@ TEST_F(MapSlips, R151_taking_the_first_record_is_no_loop) {
   EXPECT_TRUE(items_.empty());
 }
 
-TEST_F(MapSlips, R151_the_size_of_one_loop_is_not_taken_for_that_of_the_next) {
-  fill(3);
+TEST_F(MapSlips, R151_a_page_that_is_asked_before_each_loop_tells_of_the_next_loop) {
+  fill(5);
   const auto page = items_.all().first(2);
-  EXPECT_EQ(page.size(), 2U);
-  for (const Item::Reader one : page) items_.erase(one.getId());
-  EXPECT_EQ(page.size(), 2U);
-  EXPECT_THROW((void)page.begin(), std::logic_error);
+  std::vector<std::size_t> sizes;
+  while (!page.empty()) {
+    sizes.push_back(page.size());
+    for (const Item::Reader one : page) items_.erase(one.getId());
+  }
+  EXPECT_THAT(sizes, ElementsAre(2, 2, 1));
+}
+
+TEST_F(MapSlips, R151_a_loop_that_only_reads_leaves_a_page_as_it_is) {
+  fill(5);
+  const auto page = items_.all().first(3);
+  while (page.has_more()) items_.erase(ids_of(page).back());
+  EXPECT_EQ(items_.size(), 3U);
+  EXPECT_EQ(ids_of(page).size(), 3U);
+  items_.clear();
+  EXPECT_EQ(page.size(), 0U);
+}
+
+TEST_F(MapSlips, R151_a_range_from_a_key_has_no_record_that_was_erased_since) {
+  fill(4);
+  const auto rest = items_.from(1);
+  items_.erase(1);
+  items_.change(2, add_one);
+  EXPECT_THAT(ids_of(rest), ElementsAre(2, 3));
+  EXPECT_EQ((*rest.begin()).getCount(), 1);
 }
 
 TEST_F(MapSlips, what_find_has_not_found_throws) {
@@ -204,6 +225,7 @@ TEST_F(MapSlips, the_result_of_find_works_as_an_optional) {
   found = plain;
   EXPECT_EQ((items_.empty() ? plain : found).value().getId(), 1U);
   EXPECT_EQ(found.transform(&Item::Reader::getId), 1U);
+  EXPECT_THROW((void)*items_.find(2).transform(&Item::Reader::getId), std::logic_error);
   const auto before = [this](Item::Reader one) { return items_.find(one.getId() - 1); };
   EXPECT_EQ(found.and_then(before)->getId(), 0U);
   EXPECT_EQ(items_.find(2).or_else([&] { return items_.find(1); })->getId(), 1U);

@@ -57,7 +57,8 @@ class RecordRanges : public ::testing::Test, public RecordState<warehouse::Chang
                 !std::ranges::sized_range<const decltype(items_)> &&
                 !std::ranges::sized_range<decltype(by_small_.from(1).first(1))> &&
                 std::ranges::forward_range<decltype(items_)::All> &&
-                std::ranges::borrowed_range<decltype(items_.all())>);
+                !std::ranges::forward_range<decltype(items_)::Ranged> &&
+                std::ranges::borrowed_range<decltype(items_)::Ranged>);
   // A program may recurse in a loop over a range, so the range must stay small.
   static_assert(sizeof(decltype(items_)::Ranged) + sizeof(decltype(items_)::Ranged::Iterator) <=
                 800);

@@ -61,7 +61,6 @@ public abstract class MapState implements StateMachine {
   private boolean isRebuilding;
   private volatile Object replicasLock; // the replica holds it while it calls this object
   private LostState lostState; // null before the first start
-  private Sums sums; // null before the first rebuild
 
   // These matter only without a replica.
   String submitterOfCheck = "";
@@ -300,12 +299,7 @@ public abstract class MapState implements StateMachine {
     call(
         true,
         () -> {
-          sums = sums != null ? sums : new Sums(this);
-          if (Native.hasOldRules()) {
-            rebuild();
-          } else {
-            sums.rebuild(isEmpty());
-          }
+          rebuild();
           return null;
         });
   }
@@ -488,15 +482,6 @@ public abstract class MapState implements StateMachine {
     if (hasReplica != null || caller != null) {
       throw new IllegalStateException("declare " + what + " before the start");
     }
-  }
-
-  private boolean isEmpty() {
-    for (StoredMap<?> map : maps.values()) {
-      if (!map.isEmpty()) {
-        return false;
-      }
-    }
-    return true;
   }
 
   private boolean isInTransaction() {

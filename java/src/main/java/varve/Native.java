@@ -13,7 +13,7 @@ final class Native {
 
   static final int INSIDE_STATE_MACHINE = 2;
 
-  /** The feature version that brings Loop and Sums: kLoopLevel in editlog/format/log_level.h. */
+  /** The feature version that brings Loop: kLoopLevel in editlog/format/log_level.h. */
   private static final int LOOP_LEVEL = 7;
 
   static volatile boolean isLoaded;

@@ -18,7 +18,7 @@ public class LoopTest extends World {
       "{count=[5], from=[10, 100], index=[1, 10, 100], remove=[1, 2, 3], stream=[1, 10, 100],"
           + " sum=[11]}";
   private static final String OF_VERSION_7 =
-      "{count=[3], from=[10], index=[1, 10], remove=[1, 2], stream=[1, 10], sum=[111]}";
+      "{count=[9], from=[10], index=[1, 10], remove=[1, 2], stream=[1, 10], sum=[111]}";
 
   private static final class Numbers extends MapState {
     final StateMap<Long, Long> all = map("all", Codec.LONG, Codec.LONG);

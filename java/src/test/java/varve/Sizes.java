@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * The program of tests/golden/1cb9ebc5/java_loops, which main() has written with the jar of 0.9.0.
- * Each of its results is another one from feature version 7 on.
+ * The result of each of its loops is another one from feature version 7 on.
  */
 final class Sizes extends MapState {
   private static final List<String> VERBS =

@@ -86,51 +86,6 @@ public class UndoTest extends World {
     assertEquals("2 {0=x, 1=y}", read(start(new Bank())));
   }
 
-  /** Its rebuild() forgets to begin the sum anew. The other numbers are no sums. */
-  private static final class Quota extends MapState {
-    final Map<Long, Long> sizes = map("sizes", Codec.LONG, Codec.LONG);
-    transient long used = 100;
-    transient int limit = 500;
-    transient int attempts;
-    transient int rebuilds;
-
-    @Override
-    protected Reply apply(long txid, byte[] size) {
-      attempts++;
-      sizes.put(txid, Long.valueOf(new String(size, UTF_8)));
-      used += sizes.get(txid);
-      if (used > limit) {
-        throw new Rollback(Reply.of(-1));
-      }
-      return Reply.of(used);
-    }
-
-    @Override
-    protected void rebuild() {
-      sizes.values().forEach(size -> used += size);
-      rebuilds++;
-    }
-  }
-
-  @Test
-  public void aRebuildCountsNothingTwiceAndKeepsSettingsAndStatistics() throws Exception {
-    Quota quota = new Quota();
-    Replica replica = start(quota);
-    quota.limit = 1000;
-    for (long round = 1; round <= 3; round++) {
-      assertEquals(100 + 200 * round, write(replica, "200").reply().code());
-      int rebuilds = quota.rebuilds;
-      assertEquals(-1, write(replica, "5000").reply().code());
-      assertEquals(round == 1 ? 3 : 1, quota.rebuilds - rebuilds);
-    }
-    assertEquals(6, quota.attempts);
-    replica.checkpoint();
-    replica.close();
-    Quota loaded = new Quota();
-    loaded.limit = 1000;
-    assertEquals(701, write(start(loaded), "1").reply().code());
-  }
-
   @Test
   public void anAbsurdSizeIsUndone() {
     Bank bank = new Bank();
