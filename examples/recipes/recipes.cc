@@ -306,7 +306,7 @@ std::string names(const auto& range) {
   return text;
 }
 
-// Its one transaction runs each example of the page, and ends with a rollback.
+// Each transaction runs each example of the page. The first transaction ends with a rollback.
 struct Tour : varve::RecordState<Edit> {
   varve::RecordMap<File, &owner_and_name> files{*this, "files"};
   varve::RecordIndex<decltype(files), &File::Reader::getSize> by_size{files};
@@ -315,7 +315,7 @@ struct Tour : varve::RecordState<Edit> {
 
   void reset() override { add("admin", "readme", 0); }
 
-  varve::Reply apply(varve::TxId /*txid*/, Edit::Reader /*edit*/) override {
+  varve::Reply apply(varve::TxId txid, Edit::Reader /*edit*/) override {
     check(names(files) == "readme");
     for (const auto example : {&Tour::basics, &Tour::ranges, &Tour::indexes, &Tour::readers,
                                &Tour::moves, &Tour::lists, &Tour::loops}) {
@@ -327,7 +327,7 @@ struct Tour : varve::RecordState<Edit> {
       (this->*example)();
     }
     add("ann", "z", 999);
-    remove_all_or_none();
+    if (txid.value == 1) remove_all_or_none();
     return {};
   }
 

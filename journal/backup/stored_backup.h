@@ -134,7 +134,7 @@ class StoredBackup {
   bool damaged_ = false;
   bool reopens_ = false;   // reopen after this attempt: intake_ remembers repaired corruption
   bool is_stale_ = false;  // the next attempt reopens; until then intake_ only remembers VERSION
-  Uuid backup_id_;                // of the backup that was opened last
+  Uuid backup_id_;         // of the backup that was opened last
   kj::Own<StoredIntake> intake_;  // null: the backup is closed
 };
 

@@ -50,6 +50,11 @@ class GoldenProgram : public ::testing::Test {
     engine_ = std::move(*opened);
     return "";
   }
+  std::int64_t balance() const {
+    std::int64_t read = 0;
+    engine_->inspect([&] { read = books_->balance(); });
+    return read;
+  }
 
   TempDirectory scratch_;
   const std::string data_ = scratch_.path("data");
@@ -93,7 +98,7 @@ TEST_F(GoldenProgram, canonical_1_starts_from_its_image) {
 TEST_F(GoldenProgram, level_4_opens_whole_and_goes_on) {
   copy("level4");
   ASSERT_EQ(open({.new_schema = true, .versions = {2, 2}}), "");
-  EXPECT_EQ(books_->balance(), 1851);
+  EXPECT_EQ(balance(), 1851);
   EXPECT_EQ(engine_->status().program.version, 2U);
   const SubmissionId first{{Uuid{1, 1}, TxId{}}, 1};
   EXPECT_EQ(engine_->submit(first, as_bytes(books::statement(2000))).get().error().code(),
@@ -105,7 +110,7 @@ TEST_F(GoldenProgram, level_4_is_replayed_by_the_rules_of_each_version) {
   copy("level4");
   options_.image_directory = data_ + "/no_images";
   ASSERT_EQ(open({.new_schema = true, .versions = {1, 2}}), "");
-  EXPECT_EQ(books_->balance(), 1851);
+  EXPECT_EQ(balance(), 1851);
 }
 
 TEST_F(GoldenProgram, its_notes_tell_a_changed_rule) {
@@ -119,10 +124,10 @@ TEST_F(GoldenProgram, guards_1_has_no_residue_in_its_image_or_its_log) {
   for (const char* images : {"/images", "/no_images"}) {
     options_.image_directory = data_ + images;
     ASSERT_EQ(open(kBuildOf<FirstJobs>), "");
-    EXPECT_EQ(books_->balance(), 1);
+    EXPECT_EQ(balance(), 1);
   }
   ASSERT_EQ(open(kBuildOf<JobsWithRetries>), "");
-  EXPECT_EQ(books_->balance(), 1);
+  EXPECT_EQ(balance(), 1);
 }
 
 TEST_F(GoldenProgram, guards_1_has_the_checksum_of_a_plain_state_machine) {
@@ -130,7 +135,7 @@ TEST_F(GoldenProgram, guards_1_has_the_checksum_of_a_plain_state_machine) {
   EXPECT_THAT(open(kBuildOf<PlainSum<PlainRules{.caps_large = true, .has_checksum = true}>>),
               HasSubstr("another state than the last one had"));
   ASSERT_EQ(open(kBuildOf<PlainSum<PlainRules{.has_checksum = true}>>), "");
-  EXPECT_EQ(books_->balance(), 901);
+  EXPECT_EQ(balance(), 901);
 }
 
 TEST_F(GoldenProgram, guards_1_has_the_replies_of_a_machine_without_checksums) {
@@ -138,7 +143,7 @@ TEST_F(GoldenProgram, guards_1_has_the_replies_of_a_machine_without_checksums) {
   EXPECT_THAT(open(kBuildOf<PlainSum<PlainRules{.refuses_large = true}>>),
               HasSubstr("in its replies"));
   ASSERT_EQ(open(kBuildOf<PlainSum<PlainRules{}>>), "");
-  EXPECT_EQ(books_->balance(), 901);
+  EXPECT_EQ(balance(), 901);
 }
 
 class GoldenSlips : public GoldenProgram {
@@ -315,7 +320,7 @@ TEST_F(GoldenProgram, the_repeats_in_a_log_of_0_2_0_count_once_for_all_readers) 
   }
   EXPECT_THAT(numbers, ::testing::ElementsAre(1, 2));
   ASSERT_EQ(open({}), "");
-  EXPECT_EQ(books_->balance(), 101);
+  EXPECT_EQ(balance(), 101);
 }
 
 }  // namespace

@@ -131,7 +131,7 @@ class NoNewThreads {
 TEST(NoThread, a_start_fails_with_the_name_of_the_limit) {
   FirstJobs state;
   const NoNewThreads refusal;
-  const auto replica = Replica::start({.journal = "memory:no_thread"}, {}, state);
+  const auto replica = Replica::start({.journal = "memory:no_thread"}, {}, unchecked(state));
   ASSERT_FALSE(replica);
   EXPECT_EQ(replica.error().code(), ErrorCode::kBusy);
   EXPECT_NE(replica.error().text().find("ulimit -v"), std::string::npos) << replica.error().text();

@@ -5,6 +5,7 @@
 #include "library/state/record_tap.h"
 #include "tests/library/books_replicas.h"
 #include "tests/library/jobs.h"
+#include "tests/library/unchecked.h"
 #include "varve/state_check.h"
 
 namespace varve {
@@ -370,14 +371,21 @@ TEST_P(GuardedStart, R102_an_image_that_loads_another_state_is_passed_over) {
   expect_balances(5);
 }
 
+// The base class Books has a plain member.
+template <typename State>
+std::unique_ptr<StateMachine> make_unchecked() {
+  auto state = std::make_unique<State>();
+  unchecked(*state);
+  return state;
+}
+
 TEST(StateCheck, passes_good_programs) {
   EXPECT_EQ(text_of_error(check_state_machine<FirstSum>({"1", "double", "900"})), "");
-  EXPECT_EQ(text_of_error(check_state_machine([] { return std::make_unique<FirstJobs>(); },
-                                              {queued_job(), finished_job()})),
+  EXPECT_EQ(text_of_error(
+                check_state_machine(make_unchecked<FirstJobs>, {queued_job(), finished_job()})),
             "");
-  EXPECT_EQ(text_of_error(check_state_machine([] { return std::make_unique<CarelessJobs>(); },
-                                              {"text", queued_job()})),
-            "");
+  EXPECT_EQ(
+      text_of_error(check_state_machine(make_unchecked<CarelessJobs>, {"text", queued_job()})), "");
   EXPECT_THAT(text_of_error(check_state_machine<FirstSum>({"double"})),
               HasSubstr("no transaction has passed"));
 }

@@ -206,7 +206,7 @@ TEST_F(StateUse, R116_validate_knows_neither_the_submitter_nor_the_maps) {
   const auto engine = Engine::open(options(), state).value();
   std::promise<Result<Committed>> done;
   engine->inspect([&] {
-    engine->submit(crew::request("map", ""), [&](auto result) { done.set_value(result); });
+    engine->submit(crew::request("map", ""), [&](const auto& result) { done.set_value(result); });
   });
   EXPECT_THAT(done.get_future().get().error().text(), HasSubstr("the live \"items\""));
   EXPECT_THAT(engine->submit(crew::request("name", "")).get().error().text(),

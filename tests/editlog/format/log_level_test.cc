@@ -58,7 +58,7 @@ TEST_F(HigherLevel, kinds_and_flags_are_known_as_such) {
     return check_header(header, header.namespace_id);
   };
   EXPECT_EQ(defect(), std::nullopt);
-  header.kind = static_cast<std::uint8_t>(FrameKind::kChecksums) + 1;
+  header.kind = static_cast<std::uint8_t>(FrameKind::kFeatureVersion) + 1;
   EXPECT_EQ(defect(), HeaderDefect::kNewerLayout);
   header.kind = static_cast<std::uint8_t>(FrameKind::kData);
   header.flags = 4;

@@ -234,7 +234,7 @@ TEST(MovedJournal, keeps_its_level_and_its_lease_through_all_kinds) {
     ASSERT_EQ(site.move(site.options.journal, to), "moved");
     site.go_to(to);
     site.live();
-    EXPECT_EQ(site.configuration().level, 6U);
+    EXPECT_EQ(site.configuration().level, 7U);
     EXPECT_EQ(site.configuration().lease_ms, 1500U);
   }
   EXPECT_EQ(site.state(), numbers(1, site.written));

@@ -16,7 +16,14 @@ TEST_F(OddProgram, a_client_changes_the_member_of_a_union) {
     root.initPut().getState().initQueued().setSince(UINT64_MAX);
     root.getPut().getState().initDone().setExit(1);
   });
-  EXPECT_THROW(commit(*open(state), change), std::runtime_error);
+  const auto engine = open(state);
+  commit(*engine, change);
+  const auto fresh = varve::make_message<Change>(
+      [](auto root) { root.initPut().getState().initDone().setExit(1); });
+  engine->inspect([&] {
+    EXPECT_EQ(std::string(varve::MessageBytes(*state.jobs.find(0))),
+              std::string(varve::MessageBytes(fresh.root<Change>().getPut())));
+  });
 }
 
 // capnp.h: "So equal values have equal bytes."

@@ -130,6 +130,7 @@ TxId RmWorld::end_with_each_kind_of_record(TxId skipped) {
   };
   append(FrameKind::kSkip, Skip{skipped, "poison"});
   append(FrameKind::kCheckpointMark, CheckpointMark{"rm9"});
+  append(FrameKind::kFeatureVersion, FeatureVersion{7});
   Configuration next = decode_configuration(as_bytes(journal->configuration())).value();
   next.txid = writer->end().txid.next();
   next.level = 5;
