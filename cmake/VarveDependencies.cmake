@@ -27,7 +27,12 @@ endmacro()
 # tests/platforms/arm takes Debian's cross compiler, which is older.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16
    AND NOT CMAKE_CROSSCOMPILING)
-  string(APPEND problems "\n  Varve needs g++ 16 or newer, and found ${CMAKE_CXX_COMPILER_VERSION}")
+  # CMake would keep this compiler for the build directory, also after the user has a newer one.
+  file(REMOVE_RECURSE ${CMAKE_PLATFORM_INFO_DIR})
+  unset(CMAKE_C_COMPILER CACHE)
+  unset(CMAKE_CXX_COMPILER CACHE)
+  message(FATAL_ERROR "Varve needs GCC 16, and found ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "`scripts/setup --compiler` fetches it; then run CMake again.")
 endif()
 set(FOUND_LIBATOMIC TRUE)  # Debian's CapnProto package looks for a builtin in a way only C accepts
 # For its tools, and for the libraries of tests and daemons.

@@ -79,5 +79,8 @@ add_test(NAME sources.the_manual_lists_the_headers_options_and_errors
 add_test(NAME sources.a_wrong_list_of_the_api_is_found
   COMMAND ${here}/finds_wrong_api_lists ${here}/api_is_listed ${api})
 
+add_test(NAME sources.an_old_compiler_is_named_before_any_change
+  COMMAND ${here}/old_compiler_is_named)
+
 add_test(NAME sources.each_mutant_is_listed_and_applies
   COMMAND ${PROJECT_SOURCE_DIR}/scripts/mutants --check)
