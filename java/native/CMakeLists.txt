@@ -46,6 +46,7 @@ function(varve_jni_library name)
   if(VARVE_PORTABLE)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc LINKER:--gc-sections)
   endif()
+  varve_take_system_runtime(${name})
 endfunction()
 
 varve_jni_library(varve_java

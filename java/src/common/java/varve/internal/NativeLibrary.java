@@ -33,6 +33,7 @@ public final class NativeLibrary {
   }
 
   /** Loads a library once. The file `index` lists it, and all that it needs. */
+  @SuppressWarnings("restricted") // the error names the option of the JVM
   public synchronized void load(Path parent, String library, String index) throws IOException {
     if (loaded.contains(library)) {
       return;
@@ -40,7 +41,7 @@ public final class NativeLibrary {
     checkIsNotRelocated();
     Path directory = unpack(parent, index);
     try {
-      link(directory, library);
+      System.load(directory.resolve(library).toString());
       loaded.add(library);
     } catch (UnsatisfiedLinkError e) {
       throw new IOException(
@@ -120,24 +121,6 @@ public final class NativeLibrary {
       Arrays.stream(files).forEach(File::delete);
     }
     directory.toFile().delete();
-  }
-
-  /**
-   * Most JVMs have loaded the machine's C++ runtime. The spare one is for a machine without it. The
-   * portable library needs neither.
-   */
-  @SuppressWarnings("restricted") // load() names the option of the JVM
-  private static void link(Path directory, String library) {
-    try {
-      System.load(directory.resolve(library).toString());
-    } catch (UnsatisfiedLinkError e) {
-      if (!e.getMessage().contains("libstdc++") && !e.getMessage().contains("libgcc_s")) {
-        throw e;
-      }
-      for (String name : Arrays.asList("spare-libgcc_s.so.1", "spare-libstdc++.so.6", library)) {
-        System.load(directory.resolve(name).toString());
-      }
-    }
   }
 
   private static List<String> lines(InputStream text) throws IOException {
