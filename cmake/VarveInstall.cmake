@@ -19,7 +19,7 @@ configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/varveConfig.cmake.in
   ${PROJECT_BINARY_DIR}/varveConfig.cmake
   INSTALL_DESTINATION ${config_directory} PATH_VARS CMAKE_INSTALL_INCLUDEDIR)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/varveConfigVersion.cmake
-  COMPATIBILITY SameMajorVersion)  # a program that asks for 0.1 builds with 0.2
+  COMPATIBILITY SameMinorVersion)  # each minor release may need edits: see the changelog
 install(FILES ${PROJECT_BINARY_DIR}/varveConfig.cmake ${PROJECT_BINARY_DIR}/varveConfigVersion.cmake
               cmake/VarveEmbedSchema.cmake cmake/CompileSchema.cmake cmake/EmbedFile.cmake
         DESTINATION ${config_directory})
