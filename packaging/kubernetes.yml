@@ -1,27 +1,23 @@
-# Three hosts of one program on Kubernetes 1.30 or newer, with cert-manager. For your own program,
-# change the two lines `image:`. See docs/operating/kubernetes.md.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: varve
-  labels: {pod-security.kubernetes.io/enforce: restricted}
----
+# Three to five hosts of one program on Kubernetes 1.30 or newer, with cert-manager. Apply it through
+# kustomization.yml: see docs/operating/kubernetes.md.
+# The namespace is not in this file, because `kubectl delete` would remove the volumes with it.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: varve, namespace: varve}
 data:
-  # Each pod finds its own name in the journal's address.
+  # Each pod finds its own name in the journal's address, so the address has all five. In both files
+  # that line comes first, because kustomization.yml counts its dots.
   journalnode.toml: |
+    journal = "quorum://varve-0.hosts.varve.svc:8485,varve-1.hosts.varve.svc:8485,varve-2.hosts.varve.svc:8485,varve-3.hosts.varve.svc:8485,varve-4.hosts.varve.svc:8485/main"
     dir = "/var/lib/varve"
     listen = "*:8485"
     http = "*:8480"
-    journal = "quorum://varve-0.hosts.varve.svc:8485,varve-1.hosts.varve.svc:8485,varve-2.hosts.varve.svc:8485/main"
 
     [tls]
     certificate = "/etc/varve-tls/tls.crt"
     key = "/etc/varve-tls/tls.key"
     authorities = "/etc/varve-tls/ca.crt"
-    writers = ["varve-0.hosts.varve.svc", "varve-1.hosts.varve.svc", "varve-2.hosts.varve.svc", "operator"]
+    writers = ["below:hosts.varve.svc", "operator"]
     readers = ["operator", "below:clients"]
     admins = ["operator"]
 
@@ -31,7 +27,7 @@ data:
     rejoin_if_empty = true
     writers = ["below:hosts.varve.svc", "below:clients", "operator"]
     readers = ["below:hosts.varve.svc", "below:clients", "operator"]
-  # For the command `varve`, in the job and under `kubectl exec`.
+  # For the command `varve`. A format or a restore makes the journal on these three hosts.
   profile.toml: |
     journal = "quorum://varve-0.hosts.varve.svc:8485,varve-1.hosts.varve.svc:8485,varve-2.hosts.varve.svc:8485/main"
 
@@ -86,11 +82,16 @@ spec:
         fsGroup: 8485
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:  # a pod waits, and never joins another copy on its machine
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: varve}
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
+        - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
+          whenUnsatisfiable: ScheduleAnyway  # many clusters have no zones
           labelSelector:
             matchLabels: {app: varve}
       containers:
@@ -100,6 +101,8 @@ spec:
           args: [/etc/varve/journalnode.toml]
           env:
             - {name: VARVE_PROFILE, value: /etc/varve/profile.toml}
+          envFrom:
+            - secretRef: {name: settings, optional: true}
           ports:
             - {name: pages, containerPort: 8480}
           # /healthz answers while the state loads, so no startup probe is needed. When several pods
@@ -125,6 +128,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/varve}
+            - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/varve, readOnly: true}
             - {name: tls, mountPath: /etc/varve-tls, readOnly: true}
       volumes:
@@ -132,6 +136,8 @@ spec:
           configMap: {name: varve}
         - name: tls
           secret: {secretName: hosts, defaultMode: 0440}
+        - name: tmp  # an image passes through it on its way to a backup
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -147,15 +153,57 @@ spec:
   selector:
     matchLabels: {app: varve}
 ---
-# Keep the finished job. Without it the next `kubectl apply` would format again, and after the loss
-# of all volumes that would found an empty journal.
-apiVersion: batch/v1
-kind: Job
-metadata: {name: format, namespace: varve}
+# The disruption budget holds only for a drain. A rollout and a smaller size delete pods without
+# asking it, so the API server refuses those deletions here. The controller tries again by itself.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: majority.varve}
 spec:
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods]}
+  matchConditions:
+    - name: the-pod-serves
+      expression: >-
+        !has(oldObject.metadata.deletionTimestamp) && oldObject.status.phase == 'Running' &&
+        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+    - name: the-service-shall-run
+      expression: params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp)
+  validations:
+    - expression: >-
+        int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) < params.spec.replicas
+      message: this pod votes; run `varve journal remove` for it, or restore the size
+    - expression: >-
+        params.status.?readyReplicas.orValue(0) >= params.spec.replicas &&
+        params.status.?readyReplicas.orValue(0) >= params.status.replicas
+      message: another pod is not ready, so the journal needs this pod
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: majority.varve}
+spec:
+  policyName: majority.varve
+  validationActions: [Deny]
+  paramRef: {name: varve, parameterNotFoundAction: Allow}
+  matchResources:
+    namespaceSelector:
+      matchLabels: {kubernetes.io/metadata.name: varve}
+    objectSelector:
+      matchLabels: {app: varve}
+---
+# An idle pod with the operator's certificate: `kubectl exec deploy/operator -- varve ...`.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator, namespace: varve}
+spec:
+  selector:
+    matchLabels: {app: varve-operator}
   template:
+    metadata:
+      labels: {app: varve-operator}
     spec:
-      restartPolicy: Never
+      terminationGracePeriodSeconds: 1
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -165,17 +213,20 @@ spec:
         fsGroup: 8485
         seccompProfile: {type: RuntimeDefault}
       containers:
-        - name: format
+        - name: operator
           image: varve:latest
           imagePullPolicy: IfNotPresent
-          command: [varve, journal, format, --timeout, 1h]
+          command: [sleep, infinity]
           env:
             - {name: VARVE_PROFILE, value: /etc/varve/profile.toml}
+          envFrom:
+            - secretRef: {name: settings, optional: true}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
+            - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/varve, readOnly: true}
             - {name: tls, mountPath: /etc/varve-tls, readOnly: true}
       volumes:
@@ -183,6 +234,8 @@ spec:
           configMap: {name: varve}
         - name: tls
           secret: {secretName: operator, defaultMode: 0440}
+        - name: tmp
+          emptyDir: {}
 ---
 # This cluster has a CA of its own, because each name that the CA signs can have permissions.
 apiVersion: cert-manager.io/v1
@@ -219,7 +272,10 @@ spec:
     - varve-0.hosts.varve.svc
     - varve-1.hosts.varve.svc
     - varve-2.hosts.varve.svc
+    - varve-3.hosts.varve.svc
+    - varve-4.hosts.varve.svc
     - api.varve.svc
+    - any.hosts.varve.svc  # gives the hosts their permissions in each namespace
   duration: 8760h
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, rotationPolicy: Always}

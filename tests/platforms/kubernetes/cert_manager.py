@@ -3,10 +3,10 @@ import base64
 from pathlib import Path
 
 from checks import eventually
-from control_plane import CORE
+from control_plane import core
 from programs import run
 
-GROUP = "/apis/cert-manager.io/v1/namespaces/varve"
+GROUP = "/apis/cert-manager.io/v1"
 EXTENDED = {"server auth": "serverAuth", "client auth": "clientAuth"}
 
 
@@ -23,10 +23,10 @@ def define_kinds(api):
         eventually(api.get, f"{GROUP}/{plural}")
 
 
-def issue(api, spec):
+def issue(api, namespace, spec):
     """The files SECRET.crt and SECRET.key stay in the working directory."""
     name = spec["secretName"]
-    issuer = api.get(f"{GROUP}/issuers/{spec['issuerRef']['name']}")["spec"]
+    issuer = api.get(f"{GROUP}/namespaces/{namespace}/issuers/{spec['issuerRef']['name']}")["spec"]
     ca = name if "selfSigned" in issuer else issuer["ca"]["secretName"]
     if spec.get("isCA"):
         extensions = ["basicConstraints=critical,CA:TRUE",
@@ -45,12 +45,13 @@ def issue(api, spec):
     secret = {"metadata": {"name": name}, "type": "kubernetes.io/tls",
               "data": {key: base64.b64encode(Path(file).read_bytes()).decode()
                        for key, file in files.items()}}
-    if api.ask("POST", f"{CORE}/secrets", secret)[0] == 409:
-        api.must("PUT", f"{CORE}/secrets/{name}", secret)
+    if api.ask("POST", f"{core(namespace)}/secrets", secret)[0] == 409:
+        api.must("PUT", f"{core(namespace)}/secrets/{name}", secret)
 
 
-def issue_all(api, with_authorities):
-    specs = [one["spec"] for one in api.get(f"{GROUP}/certificates")["items"]]
+def issue_all(api, namespace, with_authorities):
+    certificates = api.get(f"{GROUP}/namespaces/{namespace}/certificates")["items"]
+    specs = [one["spec"] for one in certificates]
     for spec in sorted(specs, key=lambda spec: not spec.get("isCA")):
         if with_authorities or not spec.get("isCA"):
-            issue(api, spec)
+            issue(api, namespace, spec)

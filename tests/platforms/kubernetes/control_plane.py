@@ -1,4 +1,4 @@
-"""A real etcd, API server and controller manager on loopback, in the working directory."""
+"""A real etcd, API server, scheduler and controller manager on loopback, in the working directory."""
 import http.client
 import json
 import os
@@ -11,8 +11,11 @@ from checks import PATIENCE_S, Mismatch, eventually, expect
 from programs import run
 
 PORT = 6443
-CORE = "/api/v1/namespaces/varve"
-MACHINE = "machine"
+ZONES = {f"{zone}{number}": zone for zone in "abc" for number in (1, 2)}  # of each machine
+
+
+def core(namespace):
+    return f"/api/v1/namespaces/{namespace}"
 
 
 class Api:
@@ -47,16 +50,16 @@ class Api:
     def get(self, path):
         return self.must("GET", path)
 
-    def endpoints(self, service):
+    def endpoints(self, namespace, service):
         """Those that the controller manager has published as ready."""
-        slices = self.get("/apis/discovery.k8s.io/v1/namespaces/varve/endpointslices"
+        slices = self.get(f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
                           f"?labelSelector=kubernetes.io/service-name={service}")["items"]
         return [one for part in slices for one in part["endpoints"] or []
                 if one["conditions"]["ready"]]
 
 
-def kubectl(*words):
-    return run("kubectl", "--cache-dir", "cache", "--namespace", "varve", *words)[0]
+def kubectl(*words, status=0):
+    return run("kubectl", *words, status=status)[0]
 
 
 def start(processes):
@@ -64,6 +67,7 @@ def start(processes):
     Path("tokens").write_text(f"{token},admin,admin,system:masters\n")
     run("openssl", "genrsa", "-out", "accounts.key", 2048)
     os.environ["KUBECONFIG"] = str(Path("kubeconfig").resolve())
+    os.environ["KUBECACHEDIR"] = str(Path("cache").resolve())
     Path("kubeconfig").write_text(json.dumps({
         "apiVersion": "v1", "kind": "Config", "current-context": "test",
         "clusters": [{"name": "test", "cluster": {
@@ -80,14 +84,22 @@ def start(processes):
                     "--secure-port", PORT, "--cert-dir", "certificates",
                     "--endpoint-reconciler-type", "none", "--token-auth-file", "tokens",
                     "--service-cluster-ip-range", "198.51.100.0/24",
+                    "--disable-admission-plugins", "TaintNodesByCondition",
                     "--service-account-issuer", "test",
                     "--service-account-key-file", "accounts.key",
                     "--service-account-signing-key-file", "accounts.key")
     api = Api(token)
     eventually(api.get, "/api/v1/namespaces/default")
-    # The machine sends no heartbeats, so the controller that waits for them must not run.
+    # The machines send no heartbeats, so the controller that waits for them must not run.
     processes.start("controllers", "kube-controller-manager", "--kubeconfig", "kubeconfig",
                     "--secure-port", 0, "--leader-elect=false",
                     "--controllers", "*,-node-lifecycle-controller,-taint-eviction-controller")
-    api.must("POST", "/api/v1/nodes", {"metadata": {"name": MACHINE}})
+    processes.start("scheduler", "kube-scheduler", "--kubeconfig", "kubeconfig",
+                    "--secure-port", 0, "--leader-elect=false")
+    for name, zone in ZONES.items():
+        # The machines of one zone are larger, so only the manifest leads the pods to the others.
+        room = {"cpu": "64" if zone == "a" else "4", "memory": "64Gi", "pods": "100"}
+        labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone}
+        api.must("POST", "/api/v1/nodes", {"metadata": {"name": name, "labels": labels},
+                                           "status": {"capacity": room, "allocatable": room}})
     return api

@@ -1,4 +1,4 @@
-"""Plays the scheduler, the provisioner of volumes, the kubelet and the cluster's DNS."""
+"""Plays the provisioner of volumes, each machine's kubelet and the cluster's DNS."""
 import base64
 import contextlib
 import datetime
@@ -13,10 +13,11 @@ import traceback
 from pathlib import Path
 
 from checks import Failure, Mismatch, eventually, expect
-from control_plane import CORE, MACHINE
+from control_plane import core
 from sandbox import GATEWAY, Sandbox
 
 STEP_S = 0.2
+S3_HOST, S3_NUMBER = "s3.example.com", 50
 
 
 def now():
@@ -74,30 +75,43 @@ class Pod:
     def __init__(self, kubelet, pod):
         self.kubelet, self.api, self.pod = kubelet, kubelet.api, pod
         self.name, self.uid = pod["metadata"]["name"], pod["metadata"]["uid"]
-        self.path = f"{CORE}/pods/{self.name}"
+        self.core, self.machine = core(pod["metadata"]["namespace"]), pod["spec"]["nodeName"]
+        self.path = f"{self.core}/pods/{self.name}"
         [self.container] = pod["spec"]["containers"]
         self.sandbox, self.starts, self.is_doomed = None, 0, False
+
+    def secret(self, name):
+        data = self.api.get(f"{self.core}/secrets/{name}").get("data", {})
+        return {key: base64.b64decode(text) for key, text in data.items()}
+
+    def variables(self):
+        [source] = self.container["envFrom"]
+        return [f"{name}={value.decode()}"
+                for name, value in self.secret(source["secretRef"]["name"]).items()]
 
     def mounts(self):
         """Raises Mismatch while a volume's source is missing."""
         group, folders = self.pod["spec"]["securityContext"]["fsGroup"], {}
         for volume in self.pod["spec"]["volumes"]:
             if source := volume.get("persistentVolumeClaim"):
-                claim = self.api.get(f"{CORE}/persistentvolumeclaims/{source['claimName']}")
+                claim = self.api.get(f"{self.core}/persistentvolumeclaims/{source['claimName']}")
                 expect(self.starts or "deletionTimestamp" not in claim["metadata"], claim)
                 folder = Path("volumes", claim["metadata"]["uid"])
                 (folder / "lost+found").mkdir(0o700, parents=True, exist_ok=True)
                 os.chown(folder, 0, group)
                 folder.chmod(0o2775)
+            elif "emptyDir" in volume:
+                folder = Path("volumes", self.uid, volume["name"])
+                folder.mkdir(parents=True, exist_ok=True)
+                folder.chmod(0o777)
             else:
                 folder = Path("volumes", self.uid, volume["name"])
                 folder.mkdir(parents=True, exist_ok=True)
                 if source := volume.get("secret"):
-                    data = self.api.get(f"{CORE}/secrets/{source['secretName']}")["data"]
-                    files = {name: base64.b64decode(text) for name, text in data.items()}
+                    files = self.secret(source["secretName"])
                 else:
                     source = volume["configMap"]
-                    data = self.api.get(f"{CORE}/configmaps/{source['name']}")["data"]
+                    data = self.api.get(f"{self.core}/configmaps/{source['name']}")["data"]
                     files = {name: text.encode() for name, text in data.items()}
                 project(folder, files, source["defaultMode"], group)
             folders[volume["name"]] = folder.resolve()
@@ -127,10 +141,14 @@ class Pod:
             if not liveness.look(self.sandbox.address):
                 raise Failure(f"{self.name} has failed its liveness probe")
             if time.monotonic() > synced + 2:
-                self.mounts()
+                with contextlib.suppress(Mismatch):  # `kubectl delete` may have been quicker
+                    self.mounts()
                 synced = time.monotonic()
 
     def stop(self):
+        if "lifecycle" not in self.container:  # the operator's sleep ignores SIGTERM
+            self.kill()
+            return
         time.sleep(self.container["lifecycle"]["preStop"]["sleep"]["seconds"])
         self.sandbox.signal(signal.SIGTERM)
         try:
@@ -143,39 +161,43 @@ class Pod:
         self.sandbox.unplug()
         self.sandbox.signal(signal.SIGKILL)
 
+    def await_machine(self):
+        while self.machine in self.kubelet.down:
+            time.sleep(STEP_S)
+
     def live(self):
-        eventually(self.mounts)
-        self.api.must("POST", f"{self.path}/binding",
-                      {"metadata": {"name": self.name}, "target": {"name": MACHINE}})
-        while True:
-            self.sandbox = Sandbox(self.kubelet.machine, self.pod, self.mounts())
+        self.await_machine()
+        while not self.is_deleted():
+            self.sandbox = Sandbox(self.kubelet.network, self.pod, eventually(self.mounts),
+                                   self.variables())
             self.starts += 1
             self.serve()
             if self.is_deleted():
                 self.stop()
-            status = self.sandbox.process.returncode
+            status = self.sandbox.process.wait()
             if status != 0 and not self.is_doomed:
                 raise Failure(f"{self.name} has ended with status {status}")
             self.sandbox.remove()
-            if self.is_deleted() or self.pod["spec"]["restartPolicy"] != "Always":
-                break
             self.report("Running", False)
-            self.is_doomed = False
-            time.sleep(5)  # longer than the election timeout
-        self.report("Succeeded", False)
-        if self.is_deleted():
-            self.api.ask("DELETE", self.path,
-                         {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}})
+            if not self.is_deleted():
+                self.is_doomed = False
+                time.sleep(5)  # longer than the election timeout
+                self.await_machine()
+        self.api.ask("DELETE", self.path,
+                     {"gracePeriodSeconds": 0, "preconditions": {"uid": self.uid}})
 
 
 class Kubelet:
-    def __init__(self, api, machine):
-        self.api, self.machine = api, machine
+    """Runs the pods of one namespace at a time."""
+
+    def __init__(self, api, network):
+        self.api, self.network, self.namespace = api, network, "varve"
+        self.down = set()  # machines
         self.pods = {}  # the newest of each name
         self.failures = []
         self.names = Path("names").resolve()
         self.names.touch()
-        self.dns = machine.processes.start(
+        self.dns = network.processes.start(
             "dns", "dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts",
             "--local=/#/", f"--addn-hosts={self.names}", f"--listen-address={GATEWAY}",
             "--bind-interfaces")
@@ -197,9 +219,20 @@ class Kubelet:
         while True:
             time.sleep(STEP_S)
             with contextlib.suppress(Mismatch):
-                for pod in self.api.get(f"{CORE}/pods")["items"]:
-                    self.note(pod)
+                for pod in self.api.get("/api/v1/pods")["items"]:
+                    if "nodeName" in pod["spec"]:
+                        self.note(pod)
                 self.publish_names()
+                self.provide_volumes()
+
+    def provide_volumes(self):
+        for claim in self.api.get("/api/v1/persistentvolumeclaims")["items"]:
+            if claim["status"]["phase"] == "Pending":
+                owner = {key: claim["metadata"][key] for key in ("name", "namespace", "uid")}
+                self.api.ask("POST", "/api/v1/persistentvolumes", {
+                    "metadata": {"name": owner["uid"]},
+                    "spec": {"capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"],
+                             "claimRef": owner, "nfs": {"server": "unused", "path": "/"}}})
 
     def note(self, pod):
         name = pod["metadata"]["name"]
@@ -210,8 +243,10 @@ class Kubelet:
             self.on_thread(self.pods[name].live)
 
     def publish_names(self):
-        text = "".join(f"{one['addresses'][0]} {one['hostname']}.hosts.varve.svc.cluster.local\n"
-                       for one in self.api.endpoints("hosts"))
+        domain = f"hosts.{self.namespace}.svc.cluster.local"
+        text = f"192.0.2.{S3_NUMBER} {S3_HOST}\n" + "".join(
+            f"{one['addresses'][0]} {one['hostname']}.{domain}\n"
+            for one in self.api.endpoints(self.namespace, "hosts"))
         if text != self.names.read_text():
             self.names.write_text(text)
             self.dns.send_signal(signal.SIGHUP)

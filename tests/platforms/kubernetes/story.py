@@ -1,12 +1,11 @@
 #!/usr/bin/env -S python3 -B
-"""story.py IMAGE_JSON FILES: the life of packaging/kubernetes.yml, while a client writes."""
+"""story.py IMAGES MINIO: the life of packaging/kubernetes.yml, while a client writes."""
 import contextlib
-import http.client
-import itertools
 import json
 import math
+import os
 import re
-import socket
+import shutil
 import ssl
 import sys
 import time
@@ -15,92 +14,51 @@ from pathlib import Path
 
 import cert_manager
 import control_plane
-from checks import Failure, Mismatch, eventually, expect, expect_equal
-from control_plane import CORE, kubectl
-from kubelet import Kubelet, page
+from checks import Failure, eventually, expect, expect_equal
+from client import Client, connect
+from control_plane import ZONES, core, kubectl
+from kubelet import S3_HOST, S3_NUMBER, Kubelet, page
+from manual import TOP, Manual
 from programs import Processes, run
-from sandbox import Machine
+from sandbox import Network
 
-TOP = Path(__file__).resolve().parents[3]
 HOSTS = [f"varve-{number}" for number in range(3)]
-API_NAME = "api.varve.svc"
+CORE = core("varve")
+SET = "statefulset/varve"
+PAUSE_MAX_S = 2  # of the writes, when a leader hands over
 
 
-def connect(address):
-    tls = ssl.create_default_context(cafile="ca.crt")
-    tls.load_cert_chain("example-client.crt", "example-client.key")
-    return tls.wrap_socket(socket.create_connection((address, 8487), timeout=1),
-                           server_hostname=API_NAME)
-
-
-class Client:
-    """Keeps a connection to one of the pods to which the service `api` leads."""
-
-    def __init__(self, api):
-        self.api, self.connection, self.turns = api, None, itertools.count()
-        self.acknowledged = []  # the time of each write; its number is the key
-        self.stops = False
-
-    def post(self, route, body, key=None):
-        try:
-            if not self.connection:
-                ready = self.api.endpoints("api")
-                expect(ready, "no pod is ready")
-                self.connection = http.client.HTTPConnection(API_NAME, 8487)
-                self.connection.auto_open = False
-                self.connection.sock = connect(ready[next(self.turns) % len(ready)]["addresses"][0])
-                self.connection.sock.settimeout(5)
-            self.connection.request("POST", f"/v1/{route}", json.dumps(body).encode(),
-                                    {"Idempotency-Key": key} if key else {})
-            response = self.connection.getresponse()
-            return response.status, json.loads(response.read())
-        except (OSError, http.client.HTTPException) as error:
-            self.drop()
-            raise Mismatch(repr(error)) from None
-
-    def drop(self):
-        if self.connection:
-            self.connection.close()
-        self.connection = None
-
-    def must(self, *request):
-        status, answer = self.post(*request)
-        if status != 200:
-            self.drop()
-        expect(status == 200, answer)
-        return answer
-
-    def write_all(self):
-        while not self.stops:
-            key = f"{len(self.acknowledged):07}"
-            eventually(self.must, "submit", {"put": {"key": key, "value": key}}, key)
-            self.acknowledged.append(time.monotonic())
-            time.sleep(0.01)
-
-    def longest_pause(self, since):
-        times = [since, *(one for one in self.acknowledged if one > since), time.monotonic()]
-        return max(later - earlier for earlier, later in itertools.pairwise(times))
-
-    def expect_keys(self, count):
-        for hundred in range((count + 99) // 100):
-            pairs = eventually(self.must, "query", {"list": f"{hundred:05}"})["data"].split()
-            keys = range(100 * hundred, min(100 * hundred + 100, count))
-            expect_equal(pairs[:len(keys)], [f"{key:07}={key:07}" for key in keys], "the writes")
+def edit(file, old, new):
+    text = Path(file).read_text()
+    expect(re.search(old, text), f"{file} lacks {old}")
+    Path(file).write_text(re.sub(old, new, text))
 
 
 class Story:
     def __init__(self, processes):
         self.processes = processes
-        machine = Machine(processes, *sys.argv[1:])
+        self.network = Network(processes, sys.argv[1])
         self.api = control_plane.start(processes)
-        self.kubelet = Kubelet(self.api, machine)
+        self.kubelet = Kubelet(self.api, self.network)
         self.client = Client(self.api)
+        self.manual = Manual(self.in_operator)
 
     def until(self, attempt, *arguments):
         def checked():
             self.kubelet.check()
             return attempt(*arguments)
         return eventually(checked)
+
+    def pods(self, app="varve"):
+        path = f"{core(self.kubelet.namespace)}/pods?labelSelector=app={app}"
+        return {pod["metadata"]["name"]: pod for pod in self.api.get(path)["items"]}
+
+    def in_operator(self, line):
+        def only_pod():
+            names = list(self.pods("varve-operator"))
+            expect(len(names) == 1, names)
+            return self.kubelet.pods[names[0]]
+        return run(*self.until(only_pod).sandbox.command("sh", "-c", line))[0]
 
     def address(self, host):
         return self.kubelet.pods[host].sandbox.address
@@ -116,29 +74,110 @@ class Story:
         expect(len(leaders) == 1, leaders)
         return leaders[0]
 
-    def expect_ready(self, old_pods=()):
-        pods = self.api.get(f"{CORE}/pods?labelSelector=app=varve")["items"]
+    def expect_ready(self, old_pods=(), count=3):
+        pods = self.pods().values()
         expect(not {pod["metadata"]["uid"] for pod in pods} & set(old_pods), "an old pod is left")
-        expect_equal(len(self.api.endpoints("api")), 3, "ready pods")
+        expect_equal(len(self.api.endpoints(self.kubelet.namespace, "api")), count, "ready pods")
+        expect_equal(len({pod["spec"].get("nodeName") for pod in pods}), count, "machines")
+        expect_equal(self.metric("varve-0", "varve_journal_voters"), count, "voters")
+
+    def expect_no_pod(self, but=()):
+        expect_equal(list(self.pods()), list(but), "pods")
+
+    def expect_writes(self):
+        self.until(lambda old: expect(len(self.client.acknowledged) > old, "no write"),
+                   len(self.client.acknowledged))
+
+    @contextlib.contextmanager
+    def without_a_pause(self):
+        began = time.monotonic()
+        yield
+        pause = self.client.longest_pause(began)
+        expect(pause < PAUSE_MAX_S, f"the writes have paused for {pause:.2f} s")
 
     def uids(self, *hosts):
         return [self.kubelet.pods[host].uid for host in hosts]
 
+    def expect_to_stay(self, hosts, *command, status=0):
+        """The command must stop none of these pods."""
+        old = self.uids(*hosts)
+        kubectl(*command, status=status)
+        time.sleep(3)  # the controller acts within milliseconds
+        pods = [self.pods()[host]["metadata"] for host in hosts]
+        expect_equal([pod["uid"] for pod in pods if "deletionTimestamp" not in pod], old, command)
+        self.expect_writes()
+
     def install(self):
         cert_manager.define_kinds(self.api)
-        kubectl("apply", "--warnings-as-errors", "-f", TOP / "packaging/kubernetes.yml")
-        cert_manager.issue_all(self.api, with_authorities=True)
-        self.until(self.expect_ready)
-        kubectl("wait", "--for=condition=complete", "job/format")
+        self.manual.follow("Build and start", up_to="kubectl apply")
+        cert_manager.issue_all(self.api, "varve", with_authorities=True)
+        self.manual.follow("Build and start")
+        zones = {ZONES[pod["spec"]["nodeName"]] for pod in self.pods().values()}
+        expect_equal(len(zones), 3, "zones")
         self.kubelet.on_thread(self.client.write_all)
 
-    def rolling_update(self):
-        self.until(lambda: expect(self.client.acknowledged, "nothing is written"))
-        old, began = self.uids(*HOSTS), time.monotonic()
-        kubectl("set", "image", "statefulset/varve", "varve=varve:next")
-        self.until(self.expect_ready, old)
-        pause = self.client.longest_pause(began)
-        expect(pause < 2, f"the writes have paused for {pause:.2f} s")
+    def rollouts(self):
+        """Each function makes one command that restarts all pods."""
+        def apply_edited():
+            edit("cluster/kustomization.yml", r'newTag: "', 'newTag: "1')
+            return "apply", "--warnings-as-errors", "-k", "cluster"
+        return [apply_edited,
+                lambda: ("set", "image", SET, f"varve=varve:{time.monotonic_ns()}"),
+                lambda: ("rollout", "restart", SET),
+                lambda: ("rollout", "undo", SET)]
+
+    def each_rollout(self):
+        for command in self.rollouts():
+            old = self.uids(*HOSTS)
+            with self.without_a_pause():
+                kubectl(*command())
+                self.until(self.expect_ready, old)
+
+    def drain(self, host):
+        return ("drain", self.kubelet.pods[host].machine, "--delete-emptydir-data",
+                "--pod-selector=app=varve")
+
+    def drains(self):
+        """With three machines in use, so that an evicted pod could only join another."""
+        spare = set(ZONES) - {self.kubelet.pods[host].machine for host in HOSTS}
+        kubectl("cordon", *spare)
+        for host in HOSTS:
+            old, machine = self.uids(host), self.kubelet.pods[host].machine
+            with self.without_a_pause():
+                kubectl(*self.drain(host))
+                time.sleep(2)
+                expect("nodeName" not in self.pods()[host]["spec"], "two copies share a machine")
+                kubectl("uncordon", machine)
+                self.until(self.expect_ready, old)
+        kubectl("uncordon", *spare)
+
+    def smaller_size(self):
+        self.expect_to_stay(HOSTS, "scale", SET, "--replicas=1")
+        kubectl("scale", SET, "--replicas=3")
+
+    def stops_of_all(self):
+        for command in ("scale", SET, "--replicas=0"), ("delete", "-k", "cluster"):
+            kubectl(*command)
+            self.until(self.expect_no_pod)
+            kubectl("apply", "-k", "cluster")
+            self.until(self.expect_ready)
+
+    def each_command_while_a_machine_is_down(self):
+        pod, others = self.kubelet.pods["varve-0"], HOSTS[1:]
+        self.kubelet.down.add(pod.machine)
+        pod.kill()
+        kubectl("wait", "--for=jsonpath={.status.readyReplicas}=2", SET)
+        for command in self.rollouts():
+            self.expect_to_stay(others, *command())
+        self.expect_to_stay(others, *self.drain("varve-2"), "--timeout=2s", status=1)
+        kubectl("uncordon", self.kubelet.pods["varve-2"].machine)
+        self.expect_to_stay(others, "scale", SET, "--replicas=2")
+        kubectl("delete", "-k", "cluster")
+        self.until(self.expect_no_pod, ["varve-0"])
+        kubectl("apply", "-k", "cluster")
+        self.expect_writes()
+        self.kubelet.down.clear()
+        self.until(self.expect_ready, [pod.uid])
 
     def killed_leader(self):
         pod = self.kubelet.pods[self.until(self.leader)]
@@ -146,39 +185,59 @@ class Story:
         pod.kill()
         self.until(lambda: expect(pod.starts > starts, "the pod has not started again"))
 
-    def eviction(self):
-        def evict(host):
-            return self.api.ask("POST", f"{CORE}/pods/{host}/eviction", {
-                "apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": host}})[0]
-        leader = self.until(self.leader)
-        old = self.uids(leader)
-        self.until(lambda: expect_equal(evict(leader), 201, "the first eviction"))
-        expect_equal(evict(next(one for one in HOSTS if one != leader)), 429, "a second eviction")
-        self.until(self.expect_ready, old)
-
     def lost_volumes(self):
         """One pod after the other. Once a pod is ready, the journal can lose the next volume."""
         for host in HOSTS:
             old, claim = self.uids(host), f"{CORE}/persistentvolumeclaims/data-{host}"
             volume = self.api.get(claim)["metadata"]["uid"]
+            kubectl("wait", "--for=jsonpath={.status.readyReplicas}=3", SET)
             kubectl("delete", "--wait=false", f"pvc/data-{host}", f"pod/{host}")
             self.until(self.expect_ready, old)
             expect(self.api.get(claim)["metadata"]["uid"] != volume, "the volume is the old one")
-            expect_equal(self.metric(host, "varve_journal_voters"), 3, "voters")
 
     def new_certificates(self):
         def expect_new(host):
             with connect(self.address(host)) as connection:
                 shown = ssl.DER_cert_to_PEM_cert(connection.getpeercert(binary_form=True))
             expect(shown == Path("hosts.crt").read_text(), f"{host} shows the old certificate")
-        cert_manager.issue_all(self.api, with_authorities=False)
+        cert_manager.issue_all(self.api, "varve", with_authorities=False)
         for host in HOSTS:
             self.until(expect_new, host)
 
-    def stop_of_all(self):
-        kubectl("scale", "statefulset/varve", "--replicas=0")
-        self.until(lambda: expect(not kubectl("get", "pods", "-l", "app=varve"), "a pod is left"))
-        kubectl("scale", "statefulset/varve", "--replicas=3")
+    def five_hosts_and_back(self):
+        with self.without_a_pause():
+            self.manual.follow("Five hosts, and back", up_to="rollout status")
+            self.until(self.expect_ready, (), 5)
+            self.expect_to_stay(list(self.pods()), "scale", SET, "--replicas=3")
+            self.manual.follow("Five hosts, and back")
+
+    def start_minio(self):
+        """Its certificate joins the public CAs of the image."""
+        Path("minio/data/backups").mkdir(parents=True)
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={S3_HOST}",
+            "-addext", f"subjectAltName=DNS:{S3_HOST}",
+            "-keyout", "minio/private.key", "-out", "minio/public.crt")
+        authorities = self.network.images["varve"].files / "etc/ssl/certs/ca-certificates.crt"
+        authorities.write_text(authorities.read_text() + Path("minio/public.crt").read_text())
+        keys = {"MINIO_ROOT_USER": "your-key", "MINIO_ROOT_PASSWORD": "your-secret",
+                "MINIO_FS_OSYNC": "on", "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
+        self.processes.start(
+            "minio", "nsenter", f"--net=/run/netns/{self.network.add_host(S3_NUMBER)}", sys.argv[2],
+            "server", "--certs-dir", "minio", "--address", f"192.0.2.{S3_NUMBER}:9000",
+            "minio/data", env=os.environ | keys)
+
+    def backup_and_restore(self):
+        self.start_minio()
+        settings = self.manual.block("Back up to S3")
+        Path("cluster/settings.env").write_text(settings)
+        self.in_operator("varve ha checkpoint")
+        self.manual.follow("Back up to S3", up_to="rollout status")
+        target = re.search("s3://.*", settings)[0]
+        with self.client.turn:  # a restore has only what the last round has
+            self.until(lambda: expect("more" not in self.in_operator(
+                f"varve backup --verify '{target}'"), "the backup lacks transactions"))
+            self.manual.follow("Back up to S3")
+            self.manual.follow("Restore")
 
     def dashboard(self):
         targets = [f"{self.address(host)}:8480" for host in HOSTS]
@@ -206,30 +265,50 @@ class Story:
         # An hour's trend of a few seconds says nothing.
         expect_equal(values('ALERTS{alertname!~".*NearlyFull"}'), [], "alerts")
 
-    def commands_of_the_page(self):
-        text = (TOP / "docs/operating/kubernetes.md").read_text()
-        commands = re.findall(r"(?m)^ +kubectl exec (varve-\d) -- (.*)", text)
-        expect(commands, "the page has no such command")
-        for host, line in commands:
-            run(*self.kubelet.pods[host].sandbox.command("sh", "-c", line))
+    def other_program(self, name, request, answer):
+        """In a namespace of its own."""
+        kubectl("delete", "-k", "cluster")
+        self.until(lambda: expect(not self.api.get("/api/v1/pods")["items"], "a pod is left"))
+        shutil.copy(TOP / "packaging/kustomization.yml", "cluster")
+        Path("cluster/settings.env").write_text("")
+        edit("cluster/kustomization.yml", "namespace: varve", f"namespace: {name}")
+        edit("cluster/kustomization.yml", "example.com/varve", f"example.com/{name}")
+        self.kubelet.namespace = name
+        kubectl("create", "namespace", name)
+        kubectl("config", "set-context", "--current", "--namespace", name)
+        kubectl("apply", "-k", "cluster")
+        cert_manager.issue_all(self.api, name, with_authorities=True)
+        kubectl("rollout", "status", "deploy/operator")
+        self.in_operator("varve journal format --timeout 2m")
+        self.until(self.expect_ready)
+        said = self.in_operator(f"varve submit {request}")
+        expect(answer in said, said)
+        kubectl("scale", SET, "--replicas=1")
+        time.sleep(3)
+        expect(not any(self.kubelet.pods[host].is_deleted() for host in HOSTS), "no policy holds")
+        print(f"{name} runs in its namespace", flush=True)
 
     def tell(self):
-        for event in (self.install, self.rolling_update, self.killed_leader, self.eviction,
-                      self.lost_volumes, self.new_certificates, self.stop_of_all):
+        for event in (self.install, self.each_rollout, self.drains, self.smaller_size,
+                      self.stops_of_all, self.each_command_while_a_machine_is_down,
+                      self.killed_leader, self.lost_volumes, self.new_certificates,
+                      self.five_hosts_and_back, self.backup_and_restore):
             began = time.monotonic()
             event()
             self.until(self.expect_ready)
-            self.until(lambda old: expect(len(self.client.acknowledged) > old, "no write"),
-                       len(self.client.acknowledged))
+            self.expect_writes()
             print(f"{event.__name__}: {time.monotonic() - began:.0f} s; the longest pause of the "
                   f"writes was {self.client.longest_pause(began):.2f} s", flush=True)
+        self.manual.expect_all_have_run()
         self.dashboard()
         self.client.stops = True
-        count = len(self.client.acknowledged)
+        with self.client.turn:
+            count = len(self.client.acknowledged)
         Client(self.api).expect_keys(count)
-        self.commands_of_the_page()
-        self.kubelet.check()
         print(f"all {count} acknowledged writes are there, and the dashboard has its data")
+        self.other_program("scheduler", """'{"id":1,"worker":"w1"}'""", "jobs: 1")
+        self.other_program("java", "'add backup'", '"code":0')
+        self.kubelet.check()
 
 
 def main():
