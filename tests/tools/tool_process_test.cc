@@ -205,6 +205,11 @@ TEST_F(ToolProcessTest, a_closed_standard_output_is_status_one_and_no_file_takes
   EXPECT_THAT(read_file(path("problems")), HasSubstr("standard output: Bad file descriptor"));
 }
 
+// The demo shows an image, and the viewer says how far that image is behind.
+auto has_at_most_the_note_of_an_image() {
+  return ::testing::MatchesRegex("(varve: note: [^\n]* shows the image of txid [^\n]*\n)?");
+}
+
 TEST_F(ToolProcessTest, the_demo_ends_with_commands_that_can_be_copied_and_with_their_output) {
   const std::string directory = path("a demo");
   const Ended demo =
@@ -217,7 +222,7 @@ TEST_F(ToolProcessTest, the_demo_ends_with_commands_that_can_be_copied_and_with_
             ("(" + command + ") >'" + path("out") + "' 2>'" + path("problems") + "'").c_str()),
         0)
         << command;
-    EXPECT_EQ(read_file(path("problems")), "") << command;
+    EXPECT_THAT(read_file(path("problems")), has_at_most_the_note_of_an_image()) << command;
     return command + "\n" + read_file(path("out"));
   };
   for (const std::string title : {"The edit log:\n$ ", "The newest image:\n$ "}) {
@@ -245,7 +250,7 @@ TEST_F(ToolProcessTest, the_demo_with_replicas_loses_nothing) {
   EXPECT_EQ(demo.exit_status, kExitFine) << demo.out << demo.problems;
   EXPECT_THAT(demo.out, HasSubstr("copies of the state are equal"));
   EXPECT_THAT(demo.out, HasSubstr("lost 0, wrong 0"));
-  EXPECT_EQ(demo.problems, "");
+  EXPECT_THAT(demo.problems, has_at_most_the_note_of_an_image());
   std::uint64_t bytes_left = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(path("demo")))
     if (entry.is_regular_file()) bytes_left += entry.file_size();
