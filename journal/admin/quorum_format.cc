@@ -122,9 +122,13 @@ Task<Result<Configuration>> format_quorum(Seams seams, JournalUrl url, FormatPla
     request.start = begun->start;
   } else {
     configuration.level = kLoopLevel;
-    for (const Host& host : hosts)
+    for (const Host& host : hosts) {
+      // During a rolling upgrade a node may not read that level yet (R46).
+      if (const auto* facts = std::get_if<wire::NodeFacts>(&host.connection->opened()))
+        configuration.level = std::min(configuration.level, facts->level);
       configuration.members.push_back(
           Member{seams.random.uuid(), host.address, MemberRole::kVoter});
+    }
     CO_ASSIGN_OR_RETURN(configuration, with_planned_lease(configuration, plan, false));
     request.namespace_id = plan.namespace_id.is_nil() ? seams.random.uuid() : plan.namespace_id;
     request.lineage = plan.lineage;
