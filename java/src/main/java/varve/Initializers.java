@@ -28,7 +28,6 @@ final class Initializers {
           "varve.Session",
           "varve.Status$Role",
           "varve.StoredMap",
-          "varve.Sums",
           "varve.Ticket$Outcome",
           "varve.Timers$Verb",
           "varve.Tree",

@@ -18,7 +18,7 @@ public class LoopTest extends World {
       "{count=[5], from=[10, 100], index=[1, 10, 100], remove=[1, 2, 3], stream=[1, 10, 100],"
           + " sum=[11]}";
   private static final String OF_VERSION_7 =
-      "{count=[9], from=[10], index=[1, 10], remove=[1, 2], stream=[1, 10], sum=[111]}";
+      "{count=[5], from=[10], index=[1, 10], remove=[1, 2], stream=[1, 10], sum=[111]}";
 
   private static final class Numbers extends MapState {
     final StateMap<Long, Long> all = map("all", Codec.LONG, Codec.LONG);
@@ -51,11 +51,13 @@ public class LoopTest extends World {
     assertEquals(OF_0_9_0, read(replica));
     assertEquals(OF_0_9_0.replace("count=[5]", "count=[7]"), Sizes.play(replica));
     replica.finalizeUpgrade();
-    assertEquals(OF_VERSION_7, Sizes.play(replica));
+    // The program's rebuild() only adds, so each play raises its count.
+    String raised = OF_VERSION_7.replace("count=[5]", "count=[9]");
+    assertEquals(raised, Sizes.play(replica));
     replica.close();
     // Without an image the next start replays both parts, and compares their checksums.
     run("find", path("images").toString(), "-name", "fsimage_*", "-delete");
-    assertEquals(OF_VERSION_7, read(start(new Sizes())));
+    assertEquals(raised, read(start(new Sizes())));
   }
 
   @Test
