@@ -17,7 +17,7 @@ data:
     certificate = "/etc/varve-tls/tls.crt"
     key = "/etc/varve-tls/tls.key"
     authorities = "/etc/varve-tls/ca.crt"
-    writers = ["below:hosts.varve.svc", "operator"]
+    writers = ["varve-0.hosts.varve.svc", "any.hosts.varve.svc", "operator"]
     readers = ["operator", "below:clients"]
     admins = ["operator"]
 
@@ -152,45 +152,6 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: varve}
----
-# The disruption budget holds only for a drain. A rollout and a smaller size delete pods without
-# asking it, so the API server refuses those deletions here. The controller tries again by itself.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: majority.varve}
-spec:
-  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
-  matchConstraints:
-    resourceRules:
-      - {apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods]}
-  matchConditions:
-    - name: the-pod-serves
-      expression: >-
-        !has(oldObject.metadata.deletionTimestamp) && oldObject.status.phase == 'Running' &&
-        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
-    - name: the-service-shall-run
-      expression: params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp)
-  validations:
-    - expression: >-
-        int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) < params.spec.replicas
-      message: this pod votes; run `varve journal remove` for it, or restore the size
-    - expression: >-
-        params.status.?readyReplicas.orValue(0) >= params.spec.replicas &&
-        params.status.?readyReplicas.orValue(0) >= params.status.replicas
-      message: another pod is not ready, so the journal needs this pod
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: majority.varve}
-spec:
-  policyName: majority.varve
-  validationActions: [Deny]
-  paramRef: {name: varve, parameterNotFoundAction: Allow}
-  matchResources:
-    namespaceSelector:
-      matchLabels: {kubernetes.io/metadata.name: varve}
-    objectSelector:
-      matchLabels: {app: varve}
 ---
 # An idle pod with the operator's certificate: `kubectl exec deploy/operator -- varve ...`.
 apiVersion: apps/v1

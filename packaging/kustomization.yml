@@ -10,7 +10,7 @@ secretGenerator:
     envs: [settings.env]
 
 resources: [kubernetes.yml]
-# These put the namespace into the names of the hosts and of the policy.
+# These put the namespace into the names of the hosts.
 replacements:
   - source: {kind: StatefulSet, fieldPath: metadata.namespace}
     targets:
@@ -36,11 +36,3 @@ replacements:
       - select: {kind: Certificate, name: hosts}
         fieldPaths: [spec.dnsNames.5]
         options: {delimiter: ".", index: 1}
-      - select: {kind: ValidatingAdmissionPolicy}
-        fieldPaths: [metadata.name]
-        options: {delimiter: ".", index: 1}
-      - select: {kind: ValidatingAdmissionPolicyBinding}
-        fieldPaths: [metadata.name, spec.policyName]
-        options: {delimiter: ".", index: 1}
-      - select: {kind: ValidatingAdmissionPolicyBinding}
-        fieldPaths: ["spec.matchResources.namespaceSelector.matchLabels.[kubernetes.io/metadata.name]"]

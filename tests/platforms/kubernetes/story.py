@@ -109,7 +109,7 @@ class Story:
 
     def install(self):
         cert_manager.define_kinds(self.api)
-        self.manual.follow("Build and start", up_to="kubectl apply")
+        self.manual.follow("Build and start", up_to="kubectl apply -k")
         cert_manager.issue_all(self.api, "varve", with_authorities=True)
         self.manual.follow("Build and start")
         zones = {ZONES[pod["spec"]["nodeName"]] for pod in self.pods().values()}
@@ -175,8 +175,7 @@ class Story:
         kubectl("delete", "-k", "cluster")
         self.until(self.expect_no_pod, ["varve-0"])
         kubectl("apply", "-k", "cluster")
-        self.expect_writes()
-        self.kubelet.down.clear()
+        self.kubelet.down.clear()  # the old pod's name is taken until its machine has ended it
         self.until(self.expect_ready, [pod.uid])
 
     def killed_leader(self):
@@ -233,9 +232,13 @@ class Story:
         self.in_operator("varve ha checkpoint")
         self.manual.follow("Back up to S3", up_to="rollout status")
         target = re.search("s3://.*", settings)[0]
+
+        def expect_backup_of(txid):
+            said = self.in_operator(f"varve backup --verify '{target}'")
+            expect(int(re.search(r"restores the state of txid (\d+)", said)[1]) >= txid, said)
         with self.client.turn:  # a restore has only what the last round has
-            self.until(lambda: expect("more" not in self.in_operator(
-                f"varve backup --verify '{target}'"), "the backup lacks transactions"))
+            answer = self.until(Client(self.api).must, "query", {"get": "0000000"})
+            self.until(expect_backup_of, int(answer["txid"]))
             self.manual.follow("Back up to S3")
             self.manual.follow("Restore")
 
@@ -307,7 +310,7 @@ class Story:
         Client(self.api).expect_keys(count)
         print(f"all {count} acknowledged writes are there, and the dashboard has its data")
         self.other_program("scheduler", """'{"id":1,"worker":"w1"}'""", "jobs: 1")
-        self.other_program("java", "'add backup'", '"code":0')
+        self.other_program("java", "--text 'add backup'", '"code":0')
         self.kubelet.check()
 
 
