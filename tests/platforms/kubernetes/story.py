@@ -25,6 +25,7 @@ from sandbox import Network
 HOSTS = [f"varve-{number}" for number in range(3)]
 CORE = core("varve")
 SET = "statefulset/varve"
+HEALTHY = "--for=jsonpath={.status.currentHealthy}="
 PAUSE_MAX_S = 2  # of the writes, when a leader hands over
 
 
@@ -152,8 +153,18 @@ class Story:
         kubectl("uncordon", *spare)
 
     def smaller_size(self):
-        self.expect_to_stay(HOSTS, "scale", SET, "--replicas=1")
-        kubectl("scale", SET, "--replicas=3")
+        self.expect_to_stay(HOSTS, "scale", SET, "--replicas=1", status=1)
+
+    def undo_within_a_rollout(self):
+        """A pod that is stopping is still ready for some seconds."""
+        old = self.uids(*HOSTS[1:])
+        with self.without_a_pause():
+            kubectl("rollout", "restart", SET)
+            self.until(lambda: expect(self.kubelet.pods["varve-1"].is_deleted(), "it is not due"))
+            old += self.uids("varve-2")
+            kubectl("rollout", "undo", SET)
+            self.until(self.expect_ready, old)
+            kubectl("rollout", "status", SET)
 
     def stops_of_all(self):
         for command in ("scale", SET, "--replicas=0"), ("delete", "-k", "cluster"):
@@ -166,12 +177,12 @@ class Story:
         pod, others = self.kubelet.pods["varve-0"], HOSTS[1:]
         self.kubelet.down.add(pod.machine)
         pod.kill()
-        kubectl("wait", "--for=jsonpath={.status.readyReplicas}=2", SET)
+        kubectl("wait", HEALTHY + "2", "pdb/varve")
         for command in self.rollouts():
             self.expect_to_stay(others, *command())
         self.expect_to_stay(others, *self.drain("varve-2"), "--timeout=2s", status=1)
         kubectl("uncordon", self.kubelet.pods["varve-2"].machine)
-        self.expect_to_stay(others, "scale", SET, "--replicas=2")
+        self.expect_to_stay(others, "scale", SET, "--replicas=2", status=1)
         kubectl("delete", "-k", "cluster")
         self.until(self.expect_no_pod, ["varve-0"])
         kubectl("apply", "-k", "cluster")
@@ -189,7 +200,7 @@ class Story:
         for host in HOSTS:
             old, claim = self.uids(host), f"{CORE}/persistentvolumeclaims/data-{host}"
             volume = self.api.get(claim)["metadata"]["uid"]
-            kubectl("wait", "--for=jsonpath={.status.readyReplicas}=3", SET)
+            kubectl("wait", HEALTHY + "3", "pdb/varve")
             kubectl("delete", "--wait=false", f"pvc/data-{host}", f"pod/{host}")
             self.until(self.expect_ready, old)
             expect(self.api.get(claim)["metadata"]["uid"] != volume, "the volume is the old one")
@@ -207,7 +218,8 @@ class Story:
         with self.without_a_pause():
             self.manual.follow("Five hosts, and back", up_to="rollout status")
             self.until(self.expect_ready, (), 5)
-            self.expect_to_stay(list(self.pods()), "scale", SET, "--replicas=3")
+            kubectl("wait", HEALTHY + "5", "pdb/varve")
+            self.expect_to_stay(list(self.pods()), "scale", SET, "--replicas=3", status=1)
             self.manual.follow("Five hosts, and back")
 
     def start_minio(self):
@@ -286,14 +298,13 @@ class Story:
         self.until(self.expect_ready)
         said = self.in_operator(f"varve submit {request}")
         expect(answer in said, said)
-        kubectl("scale", SET, "--replicas=1")
-        time.sleep(3)
-        expect(not any(self.kubelet.pods[host].is_deleted() for host in HOSTS), "no policy holds")
+        kubectl("scale", SET, "--replicas=1", status=1)
         print(f"{name} runs in its namespace", flush=True)
 
     def tell(self):
-        for event in (self.install, self.each_rollout, self.drains, self.smaller_size,
-                      self.stops_of_all, self.each_command_while_a_machine_is_down,
+        for event in (self.install, self.each_rollout, self.undo_within_a_rollout, self.drains,
+                      self.smaller_size, self.stops_of_all,
+                      self.each_command_while_a_machine_is_down,
                       self.killed_leader, self.lost_volumes, self.new_certificates,
                       self.five_hosts_and_back, self.backup_and_restore):
             began = time.monotonic()
@@ -310,7 +321,8 @@ class Story:
         Client(self.api).expect_keys(count)
         print(f"all {count} acknowledged writes are there, and the dashboard has its data")
         self.other_program("scheduler", """'{"id":1,"worker":"w1"}'""", "jobs: 1")
-        self.other_program("java", "--text 'add backup'", '"code":0')
+        self.other_program("java", "--text 'add backup'", "code 0")
+        kubectl("delete", "namespace", "java")  # no policy may hold that up
         self.kubelet.check()
 
 
