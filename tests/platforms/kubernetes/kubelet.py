@@ -175,7 +175,9 @@ class Pod:
             if self.is_deleted():
                 self.stop()
             status = self.sandbox.process.wait()
-            if status != 0 and not self.is_doomed:
+            # A JVM names the signal in its status, also after a clean stop.
+            is_clean = status == 0 or (status == 128 + signal.SIGTERM and self.is_deleted())
+            if not is_clean and not self.is_doomed:
                 raise Failure(f"{self.name} has ended with status {status}")
             self.sandbox.remove()
             self.report("Running", False)
