@@ -381,9 +381,9 @@ std::unique_ptr<StateMachine> make_unchecked() {
 
 TEST(StateCheck, passes_good_programs) {
   EXPECT_EQ(text_of_error(check_state_machine<FirstSum>({"1", "double", "900"})), "");
-  EXPECT_EQ(text_of_error(
-                check_state_machine(make_unchecked<FirstJobs>, {queued_job(), finished_job()})),
-            "");
+  EXPECT_EQ(
+      text_of_error(check_state_machine(make_unchecked<FirstJobs>, {queued_job(), finished_job()})),
+      "");
   EXPECT_EQ(
       text_of_error(check_state_machine(make_unchecked<CarelessJobs>, {"text", queued_job()})), "");
   EXPECT_THAT(text_of_error(check_state_machine<FirstSum>({"double"})),

@@ -1,4 +1,4 @@
-"""A real etcd, API server, scheduler and controller manager on loopback, in the working directory."""
+"""A real etcd and control plane of Kubernetes on loopback, in the working directory."""
 import http.client
 import json
 import os
