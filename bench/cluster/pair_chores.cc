@@ -10,7 +10,7 @@
 
 #include "base/real/real_seams.h"
 #include "base/result.h"
-#include "journal/quorum/replica_watch.h"
+#include "journal/quorum/status/replica_watch.h"
 
 namespace varve {
 namespace {

@@ -3,7 +3,7 @@
 #include "base/real/real_seams.h"
 #include "base/result.h"
 #include "journal/quorum/quorum_journal.h"
-#include "journal/quorum/quorum_reader.h"
+#include "journal/quorum/reader/quorum_reader.h"
 
 namespace varve {
 

@@ -6,7 +6,7 @@
 #include "base/tasks.h"
 #include "editlog/format/log_level.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/election_links.h"
+#include "journal/quorum/election/election_links.h"
 #include "varve/version.h"
 
 namespace varve {

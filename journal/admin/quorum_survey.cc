@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "journal/quorum/node_questions.h"
+#include "journal/quorum/status/node_questions.h"
 #include "journal/wire/newest_members.h"
 
 namespace varve {

@@ -10,7 +10,7 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/node_findings.h"
+#include "journal/quorum/status/node_findings.h"
 
 namespace varve {
 

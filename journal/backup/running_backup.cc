@@ -15,7 +15,7 @@
 #include "journal/kinds/journal_kind.h"
 #include "journal/kinds/journal_registry.h"
 #include "journal/member_addresses.h"
-#include "journal/quorum/known_members.h"
+#include "journal/quorum/reader/known_members.h"
 #include "journal/view/stored_view.h"
 
 namespace varve {

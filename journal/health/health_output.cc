@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 namespace {

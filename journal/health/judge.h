@@ -11,8 +11,8 @@
 
 #include "base/text/json_writer.h"
 #include "journal/node/copy/node_status.h"
-#include "journal/quorum/redundancy.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/redundancy.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

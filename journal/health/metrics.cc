@@ -10,7 +10,7 @@
 #include "journal/health/judge.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/health/work_output.h"
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 
 namespace varve {
 

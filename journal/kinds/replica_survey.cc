@@ -8,7 +8,7 @@
 #include "journal/admin/reign_transfer.h"
 #include "journal/heartbeats/heartbeat_board.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/quorum/replica_watch.h"
+#include "journal/quorum/status/replica_watch.h"
 #include "store/store_address.h"
 
 namespace varve {

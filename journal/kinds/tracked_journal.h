@@ -14,7 +14,7 @@
 #include "base/seams.h"
 #include "journal/journal_url.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/quorum/member_tracker.h"
+#include "journal/quorum/status/member_tracker.h"
 
 namespace varve {
 

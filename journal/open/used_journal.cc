@@ -6,7 +6,7 @@
 #include "base/uuid.h"
 #include "editlog/format/sealed_text.h"
 #include "journal/open/image_check.h"
-#include "journal/quorum/known_members.h"
+#include "journal/quorum/reader/known_members.h"
 
 namespace varve {
 namespace {

@@ -17,9 +17,9 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "journal/journal_follower.h"
-#include "journal/quorum/member_tracker.h"
 #include "journal/quorum/quorum_journal.h"
-#include "journal/quorum/quorum_reader.h"
+#include "journal/quorum/reader/quorum_reader.h"
+#include "journal/quorum/status/member_tracker.h"
 
 namespace varve {
 

@@ -9,9 +9,9 @@
 #include "base/result.h"
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
-#include "journal/quorum/arbiter.h"
-#include "journal/quorum/candidacy.h"
-#include "journal/quorum/election_aids.h"
+#include "journal/quorum/election/arbiter.h"
+#include "journal/quorum/election/candidacy.h"
+#include "journal/quorum/election/election_aids.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {

@@ -13,12 +13,12 @@
 #include "base/task.h"
 #include "journal/journal.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/early_connections.h"
-#include "journal/quorum/end_question.h"
-#include "journal/quorum/member_directory.h"
-#include "journal/quorum/quorum_options.h"
-#include "journal/quorum/quorum_reader.h"
-#include "journal/quorum/quorum_writer.h"
+#include "journal/quorum/election/early_connections.h"
+#include "journal/quorum/reader/end_question.h"
+#include "journal/quorum/reader/member_directory.h"
+#include "journal/quorum/reader/quorum_options.h"
+#include "journal/quorum/reader/quorum_reader.h"
+#include "journal/quorum/writer/quorum_writer.h"
 
 namespace varve {
 

@@ -11,7 +11,7 @@
 #include "base/task.h"
 #include "journal/journal.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "journal/shared/shared_view.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_images.h"

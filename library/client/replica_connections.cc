@@ -15,7 +15,7 @@
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "journal/lease_times.h"
-#include "journal/quorum/journal_choice.h"
+#include "journal/quorum/reader/journal_choice.h"
 #include "journal/wire/oldest_peer.h"
 
 namespace varve {

@@ -17,7 +17,7 @@
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_registry.h"
 #include "journal/member_addresses.h"
-#include "journal/quorum/arbiter.h"
+#include "journal/quorum/election/arbiter.h"
 #include "journal/writer_name.h"
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"

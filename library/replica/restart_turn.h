@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

@@ -15,7 +15,7 @@
 #include "journal/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
-#include "journal/quorum/known_members.h"
+#include "journal/quorum/reader/known_members.h"
 #include "journal/stored/backup_note.h"
 #include "journal/stored/stored_layout.h"
 #include "tests/fuzz/entry_points.h"

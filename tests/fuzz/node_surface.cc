@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "editlog/format/control.h"
 #include "journal/node/journal_node.h"
-#include "journal/quorum/member_replication.h"
+#include "journal/quorum/writer/member_replication.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/node_connection.h"
 #include "tests/fuzz/entry_points.h"

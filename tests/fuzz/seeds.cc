@@ -12,7 +12,7 @@
 #include "journal/inode_record.h"
 #include "journal/node/upkeep/scrub_record.h"
 #include "journal/open/used_journal.h"
-#include "journal/quorum/known_members.h"
+#include "journal/quorum/reader/known_members.h"
 #include "rm/rm.capnp.h"
 #include "tests/fuzz/node_seeds.h"
 #include "tests/support/test_paths.h"

@@ -2,7 +2,7 @@
 #include <chrono>
 #include <string>
 
-#include "journal/quorum/replica_watch.h"
+#include "journal/quorum/status/replica_watch.h"
 #include "tests/library/three_replicas.h"
 
 namespace varve {

@@ -11,7 +11,7 @@
 
 #include "base/seams.h"
 #include "base/task.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

@@ -10,7 +10,7 @@
 #include "base/seams.h"
 #include "base/task.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "journal/wire/work_findings.h"
 
 namespace varve {

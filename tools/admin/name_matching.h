@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

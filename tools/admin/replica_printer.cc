@@ -15,7 +15,7 @@
 #include "journal/health/judge.h"
 #include "journal/health/work_output.h"
 #include "journal/lease_setting.h"
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 #include "journal/wire/program_rules.h"
 #include "tools/console/count_text.h"
 

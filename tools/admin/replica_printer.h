@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/text/output.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 
 namespace varve {
 namespace {

@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "journal/quorum/arbiter.h"
-#include "journal/quorum/election_link.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/election/arbiter.h"
+#include "journal/quorum/election/election_link.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

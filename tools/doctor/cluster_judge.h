@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "tools/admin/client_way.h"
 #include "tools/admin/standby_proof.h"
 #include "tools/doctor/findings.h"

@@ -1,7 +1,7 @@
 // The doctor's findings on what each replica tells of its disks, its memory and its writes. Pure.
 #pragma once
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "tools/doctor/findings.h"
 
 namespace varve {

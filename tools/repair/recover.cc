@@ -15,7 +15,7 @@
 #include "journal/backup/restore/repair_work.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "journal/shared/shared_epochs.h"
 #include "tools/view/frame_printer.h"
 #include "tools/view/view_options.h"

@@ -12,7 +12,7 @@
 #include "base/os_error.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
-#include "journal/quorum/arbiter.h"
+#include "journal/quorum/election/arbiter.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"

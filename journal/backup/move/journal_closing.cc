@@ -15,7 +15,7 @@
 #include "journal/lease_times.h"
 #include "journal/local/directory_follower.h"
 #include "journal/log_membership.h"
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 #include "journal/shared/shared_view.h"
 #include "journal/view/stored_view.h"
 

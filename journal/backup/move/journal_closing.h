@@ -13,7 +13,7 @@
 
 #include "journal/admin/quorum_survey.h"
 #include "journal/backup/move/journal_transfer.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 namespace varve {
 

@@ -1,6 +1,6 @@
 #include "journal/admin/quorum_survey.h"
 
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "tests/journal/node_fixture.h"
 
 namespace varve {

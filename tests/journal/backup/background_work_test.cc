@@ -20,7 +20,7 @@
 #include "journal/backup/running_backup.h"
 #include "journal/health/metrics.h"
 #include "journal/health/status_json.h"
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 #include "tests/journal/sim_cluster.h"
 #include "tests/library/sim_replica.h"
 #include "tests/support/sim_store.h"

@@ -1,4 +1,4 @@
-#include "journal/quorum/boot_history.h"
+#include "journal/quorum/writer/boot_history.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "journal/quorum/commit_notice.h"
+#include "journal/quorum/writer/commit_notice.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The rule against its definition, for every small configuration and every set of acknowledgements.
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 
 #include <gtest/gtest.h>
 

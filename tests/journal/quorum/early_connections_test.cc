@@ -1,4 +1,4 @@
-#include "journal/quorum/early_connections.h"
+#include "journal/quorum/election/early_connections.h"
 
 #include <gtest/gtest.h>
 

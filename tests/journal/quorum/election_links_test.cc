@@ -1,5 +1,5 @@
 // Which nodes a replica stays connected to while the members change.
-#include "journal/quorum/election_links.h"
+#include "journal/quorum/election/election_links.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

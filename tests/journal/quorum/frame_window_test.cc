@@ -1,4 +1,4 @@
-#include "journal/quorum/frame_window.h"
+#include "journal/quorum/writer/frame_window.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "journal/quorum/framed_segments.h"
+#include "journal/quorum/writer/framed_segments.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "journal/quorum/journal_choice.h"
+#include "journal/quorum/reader/journal_choice.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

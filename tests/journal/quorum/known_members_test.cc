@@ -1,4 +1,4 @@
-#include "journal/quorum/known_members.h"
+#include "journal/quorum/reader/known_members.h"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
-#include "journal/quorum/log_choice.h"
+#include "journal/quorum/rules/log_choice.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <initializer_list>
 
-#include "journal/quorum/seen_copies.h"
+#include "journal/quorum/election/seen_copies.h"
 
 namespace varve {
 namespace {

@@ -1,4 +1,4 @@
-#include "journal/quorum/member_directory.h"
+#include "journal/quorum/reader/member_directory.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "journal/quorum/replica_findings.h"
+#include "journal/quorum/status/replica_findings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

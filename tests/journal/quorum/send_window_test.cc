@@ -1,4 +1,4 @@
-#include "journal/quorum/send_window.h"
+#include "journal/quorum/writer/send_window.h"
 
 #include <gtest/gtest.h>
 

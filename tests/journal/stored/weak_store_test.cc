@@ -1,7 +1,7 @@
 // Stores that are unfit, silent or in doubt: rules S27 to S29.
 #include <algorithm>
 
-#include "journal/quorum/arbiter.h"
+#include "journal/quorum/election/arbiter.h"
 #include "tests/journal/stored/stored_fixture.h"
 #include "tests/support/nfs_mounts.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "journal/quorum/commit_rule.h"
+#include "journal/quorum/rules/commit_rule.h"
 
 namespace varve {
 namespace {

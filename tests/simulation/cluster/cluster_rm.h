@@ -12,7 +12,7 @@
 
 #include "base/tasks.h"
 #include "journal/quorum/quorum_journal.h"
-#include "journal/quorum/quorum_reader.h"
+#include "journal/quorum/reader/quorum_reader.h"
 #include "tests/simulation/cluster/cluster_history.h"
 #include "tests/simulation/cluster/state_images.h"
 #include "tests/support/sim/sim_world.h"

@@ -2,7 +2,7 @@
 // seeds of cluster_simulation have found.
 #include <gmock/gmock.h>
 
-#include "journal/quorum/quorum_reader.h"
+#include "journal/quorum/reader/quorum_reader.h"
 #include "tests/simulation/cluster/hdfs_case.h"
 
 namespace varve {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "journal/quorum/quorum_reader.h"
+#include "journal/quorum/reader/quorum_reader.h"
 #include "tests/simulation/rotten_sector.h"
 
 namespace varve {

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "editlog/format/log_level.h"
-#include "journal/quorum/arbiter.h"
-#include "journal/quorum/election_links.h"
+#include "journal/quorum/election/arbiter.h"
+#include "journal/quorum/election/election_links.h"
 #include "tests/simulation/pair/pair_of_hosts.h"
 #include "tests/support/test_paths.h"
 

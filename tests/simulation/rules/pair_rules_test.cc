@@ -8,8 +8,8 @@
 
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"
-#include "journal/quorum/arbiter.h"
-#include "journal/quorum/log_choice.h"
+#include "journal/quorum/election/arbiter.h"
+#include "journal/quorum/rules/log_choice.h"
 #include "store/directory_store.h"
 #include "tests/simulation/rules/writer_rules.h"
 #include "tests/support/sim_store.h"

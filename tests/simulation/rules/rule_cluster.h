@@ -7,7 +7,7 @@
 
 #include "editlog/format/segment_format.h"
 #include "editlog/format/segment_names.h"
-#include "journal/quorum/candidacy.h"
+#include "journal/quorum/election/candidacy.h"
 #include "tests/simulation/rules/hand_writer.h"
 #include "tests/support/wiped_directory.h"
 

@@ -6,7 +6,7 @@
 #include <array>
 #include <memory>
 
-#include "journal/quorum/quorum_writer.h"
+#include "journal/quorum/writer/quorum_writer.h"
 #include "tests/editlog/frame_source.h"
 #include "tests/simulation/rules/hand_node.h"
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "journal/quorum/arbiter.h"
+#include "journal/quorum/election/arbiter.h"
 #include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/health.h"
 #include "tests/simulation/simulate/image_trials.h"

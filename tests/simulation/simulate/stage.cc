@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/uuid.h"
-#include "journal/quorum/pair_rule.h"
+#include "journal/quorum/rules/pair_rule.h"
 #include "library/roles/replica_core.h"
 #include "tests/simulation/simulate/tool.h"
 #include "tests/simulation/trace_line.h"

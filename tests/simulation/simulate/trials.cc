@@ -10,7 +10,7 @@
 #include "base/uuid.h"
 #include "editlog/verify/log_verifier.h"
 #include "journal/node/copy/journal_copy.h"
-#include "journal/quorum/pair_rule.h"
+#include "journal/quorum/rules/pair_rule.h"
 #include "library/roles/replica_core.h"
 #include "tests/library/accidents.h"
 #include "tests/simulation/lost_files.h"

@@ -5,7 +5,7 @@
 
 #include "journal/admin/quorum_survey.h"
 #include "journal/health/status_json.h"
-#include "journal/quorum/replica_watch.h"
+#include "journal/quorum/status/replica_watch.h"
 #include "journal/wire/node_connection.h"
 #include "tests/journal/sim_cluster.h"
 

@@ -1,0 +1,121 @@
+// One process's client of the arbiter: the store that decides which voter of a pair continues alone
+// (ballot_box.h). The process's election links, candidates and writers share one Arbiter. A
+// background task reads the current ballot every 10 s, or every second after a problem (R64), and
+// publishes the result as view(). ask_for() requests a verdict in the background. A writer also
+// creates ballots here, each under a new id (R54), and removes the obsolete ones.
+//
+// Owns:    all calls to the store. A call continues after its caller has gone, so no caller waits
+//          for a store that hangs. The polling keeps the store's client connected.
+// Threads: the event loop's.
+// Errors:  view() has the last error, and each cause is logged once.
+#pragma once
+
+#include <kj/memory.h>
+
+#include <chrono>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/recurring_failure.h"
+#include "base/seams.h"
+#include "base/signal.h"
+#include "base/task.h"
+#include "base/tasks.h"
+#include "journal/journal_identity.h"
+#include "journal/quorum/election/ballot_box.h"
+#include "journal/quorum/rules/pair_rule.h"
+#include "store/store_fitness.h"
+#include "varve/engine.h"
+
+namespace varve {
+
+inline constexpr std::chrono::seconds kBallotLook{10};
+
+// Reads Options::arbiter. Errors: kInvalidArgument.
+Result<StoreAddress> parse_arbiter_address(std::string_view text);
+
+class Arbiter {
+ public:
+  Arbiter(Seams seams, JournalIdentity journal, StoreAddress address);
+  ~Arbiter() noexcept {}
+  KJ_DISALLOW_COPY(Arbiter);
+
+  // From now on, polls the ballot of this configuration. Without a ballot, the poll only checks
+  // that the store answers.
+  void follow(const Configuration& configuration);
+  // As follow(), for a writer. Until end_of_reign() the writer's configuration takes precedence,
+  // because it may be newer than the one that the nodes report.
+  void follow_writer(const Configuration& configuration);
+  void end_of_reign();
+
+  const wire::ArbiterView& view() const { return view_; }
+  // The start time of the last poll that the store answered.
+  std::chrono::nanoseconds looked_at() const { return looked_at_; }
+  std::vector<std::string> store_problems() const { return fitness_.problems(); }
+  bool is_store_checked() const { return fitness_.is_checked(); }
+  // The last verdict that ask_for() has won.
+  const BallotVerdict& verdict() const { return verdict_; }
+  // Resolves when view() or verdict() has changed, or a request may be made again.
+  kj::Promise<void> when_news() { return news_.wait(); }
+
+  // Begins to request a verdict for `disk`, unless such a request is running or cannot succeed.
+  // Precondition: the disk has stored a record that lets it win (R57).
+  void ask_for(const Configuration& configuration, Uuid disk);
+  // Creates a ballot for the voters of `pair`, and returns its id. Fails after two seconds.
+  kj::Promise<Result<Uuid>> make_ballot(const Configuration& pair, Epoch epoch);
+  // Removes the ballots of `epoch` and of older epochs, except the writer's current ones. Runs once
+  // for each `record`. Precondition: the writer of `epoch` has committed its configuration, whose
+  // txid is `record`.
+  void remove_spent(Epoch epoch, TxId record);
+
+ private:
+  Ballot ballot_of(const Configuration& configuration, Uuid id) const;
+  const Ballot& followed() const { return of_writer_ ? *of_writer_ : of_nodes_; }
+  void note_followed(const Ballot& before);
+  Task<Result<void>> open();
+  Task<Result<void>> check();
+  Task<void> watch();
+  Task<Result<BallotFinding>> look_at(Ballot ballot);
+  Task<Result<BallotFinding>> earlier_verdict(Ballot ballot, Error refusal);
+  Task<void> sweep(Epoch epoch);
+  Task<void> ask(Ballot ballot, Uuid disk);
+  Task<Result<BallotFinding>> decide(Ballot ballot, Uuid disk);
+  Task<Result<void>> create_with_single_requests(Ballot ballot);
+  Task<Result<Uuid>> make(Ballot ballot);
+  kj::Promise<void> note_when_late(const Ballot& ballot);
+  void note(const Ballot& ballot, const Result<BallotFinding>& found);
+  std::string problem_of(const Ballot& ballot, const BallotFinding& found) const;
+
+  Seams seams_;
+  const JournalIdentity journal_;
+  const StoreAddress address_;
+  kj::Own<AsyncStore> store_;  // null until it is open
+  bool is_checked_ = false;    // the store has passed check() since the last error
+  StoreFitness fitness_{seams_, address_};
+  Ballot of_nodes_;
+  std::optional<Ballot> of_writer_;
+  std::chrono::nanoseconds looked_at_{0};
+  bool watches_ = false;
+  bool look_is_due_ = false;
+  std::optional<TxId> swept_at_;            // the configuration record of the last sweep()
+  bool sweep_failed_ = false;               // sweep() is repeated after the next poll
+  Uuid unnamed_;                            // the newest ballot of make(), until a record names it
+  std::set<std::pair<Uuid, Uuid>> asking_;  // the requests in flight, as (ballot, disk)
+  wire::ArbiterView view_;
+  RecurringFailure failure_;  // of the calls to the store
+  BallotVerdict verdict_;
+  Signal hurry_;
+  Signal news_;
+  Tasks tasks_;  // destroyed first
+};
+
+// Fills in Status::copies. `committed`: the highest txid known to be committed. `arbiter` may be
+// null.
+Status::Copies copies_of(const Configuration& configuration, TxId committed,
+                         const Arbiter* arbiter);
+
+}  // namespace varve

@@ -1,0 +1,239 @@
+#include "journal/quorum/election/election_aids.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "journal/lease_setting.h"
+#include "journal/quorum/election/arbiter.h"
+#include "journal/quorum/election/election_links.h"
+#include "journal/quorum/rules/commit_rule.h"
+
+namespace varve {
+namespace {
+
+// A commit counts as taking at least this long, however short the round trip, because it needs a
+// sync too.
+constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1);
+constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
+// A node counts as silent when its report is this late.
+constexpr std::chrono::nanoseconds kReportIsLate = std::chrono::milliseconds(150);
+// A leader whose probes are lost falls silent after the first time, and again after the second.
+constexpr std::chrono::seconds kProbesAreLost{3};
+constexpr std::chrono::minutes kBetweenSilences{2};
+constexpr int kFarSlower = 100;
+constexpr int kFarSlowerAtWorst = 10;
+
+bool is_majority(std::uint64_t voters, const Configuration& configuration) {
+  return static_cast<std::size_t>(std::popcount(voters)) >= majority_of(configuration);
+}
+
+// The time within which the quickest `majority` voters have answered. Never 0, which means unknown.
+std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono::nanoseconds> all) {
+  std::ranges::sort(all);
+  return std::max(std::chrono::ceil<std::chrono::microseconds>(all[majority - 1]),
+                  std::chrono::microseconds(1));
+}
+
+}  // namespace
+
+bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
+                       const Configuration& configuration) {
+  if (is_majority(voters, configuration)) return true;
+  if (!has_ballot(configuration) || voters == 0) return false;
+  return looks_winnable(arbiter, configuration, voting_disks(configuration)[voters == 1 ? 0 : 1]);
+}
+
+bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
+                      const Configuration& configuration) {
+  return reach.usual.count() == 0 || could_commit_with(reach.voters, arbiter, configuration);
+}
+
+bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time) {
+  const auto usual = std::max<std::chrono::nanoseconds>(reach.usual, kQuickestCommit);
+  return reach.usual.count() > 0 && kFarSlower * usual <= time &&
+         kFarSlowerAtWorst * reach.worst <= time;
+}
+
+std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach) {
+  if (reach.usual == wire::Reach::kNever) return std::chrono::nanoseconds(0);
+  return std::min<std::chrono::nanoseconds>(reach.usual, kRoundTripMax);
+}
+
+std::vector<ElectionAids::Voter> ElectionAids::voters() const {
+  std::vector<Voter> voters;
+  std::uint64_t bit = 1;
+  for (const Member& member : links_.configuration().members) {
+    if (member.role == MemberRole::kLearner) continue;
+    if (ElectionLink* link = links_.find(member.address))
+      voters.push_back({bit, &member, &link->probe()});
+    bit <<= 1;
+  }
+  return voters;
+}
+
+std::vector<wire::ReplicaInfo> ElectionAids::replicas() const {
+  return links_.replicas();
+}
+
+const std::shared_ptr<Arbiter>& ElectionAids::arbiter() const {
+  return links_.arbiter();
+}
+
+wire::ArbiterView ElectionAids::arbiter_view() const {
+  return arbiter() == nullptr ? wire::ArbiterView() : arbiter()->view();
+}
+
+std::vector<wire::ReplicaInfo> ElectionAids::standbys() const {
+  std::vector<wire::ReplicaInfo> standbys = links_.replicas();
+  std::erase_if(standbys, [this](const wire::ReplicaInfo& replica) {
+    return replica.role != wire::ReplicaRole::kStandby ||
+           !is_majority(replica.reach.voters, links_.configuration());
+  });
+  return standbys;
+}
+
+wire::Reach ElectionAids::reach() const {
+  std::vector<std::chrono::nanoseconds> usual;
+  std::vector<std::chrono::nanoseconds> worst;
+  std::uint64_t reached = 0;
+  for (const Voter& voter : voters()) {
+    usual.push_back(voter.probe->usual());
+    worst.push_back(voter.probe->worst());
+    if (voter.probe->passes()) reached |= voter.bit;
+  }
+  const std::size_t majority = majority_of(links_.configuration());
+  if (usual.size() < majority) return {};
+  return {time_of(majority, std::move(usual)), time_of(majority, std::move(worst)), reached};
+}
+
+kj::Own<NodeConnection> ElectionAids::take_connection(const std::string& address) {
+  ElectionLink* link = links_.find(address);
+  return link == nullptr ? kj::Own<NodeConnection>() : link->probe().take_connection();
+}
+
+bool ElectionAids::avoids(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr && !link->probe().passes() &&
+         could_commit_with(reach().voters, arbiter_view(), links_.configuration());
+}
+
+bool ElectionAids::is_silent(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr &&
+         (!link->probe().passes() ||
+          link->heard_within(report_interval(links_.lease()) + kReportIsLate) == nullptr);
+}
+
+bool ElectionAids::is_slow(const std::string& address) const {
+  ElectionLink* link = links_.find(address);
+  return link != nullptr &&
+         link->probe().usual() > kFarSlower * kQuickestCommit + 3 * reach().usual;
+}
+
+bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
+  if (!replaceable_) return false;
+  // Voters that pass their probes and still owe the frame have slow disks. They would delay any
+  // other writer too.
+  std::uint64_t slow_disks = 0;
+  for (const Voter& voter : voters()) {
+    if (std::ranges::count(owing, voter.member->address) == 0) continue;
+    voter.probe->hurry();
+    if (voter.probe->passes()) slow_disks |= voter.bit;
+  }
+  if (!reaches_majority(reach(), arbiter_view(), links_.configuration())) return true;
+  return std::ranges::any_of(standbys(), [&](const wire::ReplicaInfo& standby) {
+    return is_majority(standby.reach.voters & ~slow_disks, links_.configuration());
+  });
+}
+
+// The reports of the standbys may be lost too. So the leader judges by the last ones that it
+// saw. Its silence has an end, because all hosts may have the same fault.
+bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
+  const std::chrono::nanoseconds now = clock_.now();
+  const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
+  const auto follows = [](const auto& one) { return one.role != wire::ReplicaRole::kActive; };
+  if (std::ranges::any_of(links_.replicas(), follows)) had_standby_ = !standbys().empty();
+  if (std::exchange(probed_, epoch) != epoch || passes || !replaceable_) {
+    silent_from_ = now + kProbesAreLost;
+    silent_until_ = {};
+    return false;
+  }
+  if (now < silent_until_) return true;
+  if (!is_heard || !had_standby_) silent_from_ = std::max(silent_from_, now + kProbesAreLost);
+  if (now < silent_from_) return false;
+  silent_until_ = now + lease_of(links_.configuration()) + kProbesAreLost;
+  silent_from_ = silent_until_ + kBetweenSilences;
+  return true;
+}
+
+// A voter's higher promise ends the term (R14). A writer that is cut off sends no heartbeats, and
+// so gets no refusal. Such a writer learns of the promise from the voters' reports instead.
+std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
+  for (const Voter& voter : voters()) {
+    const wire::RollCall* said =
+        links_.find(voter.member->address)->heard_within(std::chrono::nanoseconds::max());
+    if (said == nullptr || said->copy.disk != voter.member->disk) continue;
+    if (said->copy.promised > epoch)
+      return Error(ErrorCode::kFenced,
+                   fmt::format("the term of epoch {} is over: {} has promised epoch {}",
+                               epoch.value, voter.member->address, said->copy.promised.value));
+  }
+  // Its links to the voters that have promised may be the broken ones.
+  if (reaches_majority(reach(), arbiter_view(), links_.configuration())) return std::nullopt;
+  for (const wire::ReplicaInfo& other : links_.replicas())
+    if (other.role == wire::ReplicaRole::kActive && other.epoch > epoch)
+      return Error(ErrorCode::kFenced,
+                   fmt::format("the term of epoch {} is over: {} leads, with epoch {}", epoch.value,
+                               other.name, other.epoch.value));
+  return std::nullopt;
+}
+
+std::optional<Error> ElectionAids::reason_to_give_way(Epoch epoch,
+                                                      std::chrono::nanoseconds usual_wait) {
+  if (auto fenced = fence_above(epoch)) return fenced;
+  const Configuration& configuration = links_.configuration();
+  const std::chrono::nanoseconds round_trip = reach().usual;
+  if (std::exchange(watched_, epoch) != epoch || round_trip < kFarSlower * kQuickestCommit)
+    quick_at_ = clock_.now();
+  if (clock_.now() - quick_at_ < lease_of(configuration) || !replaceable_) return std::nullopt;
+  for (const wire::ReplicaInfo& standby : standbys()) {
+    if (!is_far_quicker(standby.reach, std::min(round_trip, usual_wait))) continue;
+    gave_way_ = epoch;
+    return Error(
+        ErrorCode::kIo,
+        fmt::format("a commit takes {} ms here, and {} reaches a majority in {:.1f} ms: "
+                    "check the network of this machine",
+                    usual_wait / std::chrono::milliseconds(1), standby.name,
+                    std::chrono::duration<double, std::milli>(standby.reach.usual).count()));
+  }
+  return std::nullopt;
+}
+
+// The standby may find its own voters full, and give the lead back. So this happens only once a
+// minute.
+std::optional<Error> ElectionAids::reason_to_give_way_for_room(
+    Epoch epoch, const std::vector<std::string>& full) {
+  const auto since = std::exchange(others_have_room_since_, std::nullopt).value_or(clock_.now());
+  if (full.empty() || !replaceable_ || clock_.now() < keeps_lead_until_) return std::nullopt;
+  std::uint64_t with_room = 0;
+  for (const Voter& voter : voters())
+    if (std::ranges::count(full, voter.member->address) == 0) with_room |= voter.bit;
+  for (const wire::ReplicaInfo& standby : standbys()) {
+    if (!is_majority(standby.reach.voters & with_room, links_.configuration())) continue;
+    if (clock_.now() - since < 2 * lease_of(links_.configuration())) {
+      others_have_room_since_ = since;
+      break;
+    }
+    gave_way_ = epoch;
+    keeps_lead_until_ = clock_.now() + std::chrono::minutes(1);
+    return Error(ErrorCode::kIo,
+                 fmt::format("the disk is full at {}, and {} reaches a majority without it",
+                             full.front(), standby.name));
+  }
+  return std::nullopt;
+}
+
+}  // namespace varve

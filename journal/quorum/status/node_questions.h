@@ -1,0 +1,28 @@
+// The questions that fill a NodeFinding.
+//
+// Threads: the event loop's.
+// Errors:  those of NodeConnection. The caller notes them in the finding.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "base/seams.h"
+#include "base/task.h"
+#include "journal/quorum/status/node_findings.h"
+#include "journal/wire/node_connection.h"
+
+namespace varve {
+
+// Fills `answers` and `has_none`.
+Task<Result<kj::Own<NodeConnection>>> connect_to_node(Seams seams, std::string journal,
+                                                      NodeFinding& node,
+                                                      std::chrono::nanoseconds patience);
+
+// In the next two, a refusal is no error, because the node's copy may still be of use.
+// Fills `segments`. The node may have to read its disk for that.
+Task<Result<void>> ask_for_segments(NodeConnection& connection, NodeFinding& node);
+// Fills `details` and their times.
+Task<Result<void>> ask_for_details(Clock& clock, NodeConnection& connection, NodeFinding& node);
+
+}  // namespace varve

@@ -1,0 +1,79 @@
+// The writer's side of a pair with an arbiter. Every 50 ms the keeper compares the progress of the
+// two voters. When one keeps up and the other is away, the keeper asks the arbiter to let the first
+// continue alone (R58). The keeper also frames the configuration records that obey a verdict,
+// replace a missing ballot, or give a pair its ballot (R64). The first ballot waits until all
+// members and replicas can read it (R66).
+//
+// Threads: the event loop's.
+// Times:   count only while this process runs, so a suspended writer takes no voter for away.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/seams.h"
+#include "base/signal.h"
+#include "base/task.h"
+#include "base/tasks.h"
+#include "journal/quorum/writer/configuration_changes.h"
+#include "journal/quorum/writer/quorum_members.h"
+
+namespace varve {
+
+class Arbiter;
+class ElectionAids;
+
+class BallotKeeper {
+ public:
+  // `arbiter` may be null. All arguments must outlive the keeper.
+  BallotKeeper(Seams seams, QuorumMembers& members, ConfigurationChanges& changes,
+               ConfigurationLog& log, Arbiter* arbiter)
+      : seams_(seams), members_(members), changes_(changes), log_(log), arbiter_(arbiter) {}
+  ~BallotKeeper() noexcept(false);
+
+  // Call when `members` has its first configuration. If there is then neither an arbiter nor a
+  // ballot, the keeper stays idle for good.
+  void start();
+  // Call when a member has become unreachable, or a configuration record is committed.
+  void wake() { wake_.raise(); }
+
+  // Implements ConfigurationLog::make_ballot().
+  Task<Uuid> make_ballot(Configuration pair);
+  // True if a voter that has stored `txid` could still win the ballot.
+  bool could_go_alone(TxId txid) const;
+
+ private:
+  // Measures how long one voter has stayed below `mark`, a point that the other voter had reached.
+  struct Lag {
+    std::uint64_t mark = 0;
+    std::chrono::nanoseconds time{0};
+    void note(std::chrono::nanoseconds step, std::uint64_t own, std::uint64_t other);
+  };
+  struct VoterLags {
+    Lag signs;
+    Lag frames;
+  };
+
+  Task<void> run();
+  void look(std::chrono::nanoseconds step);
+  void look_at_voters(std::chrono::nanoseconds step);
+  bool is_away(const MemberReplication& voter, const VoterLags& lags) const;
+  Task<void> tend();
+  Task<bool> frame_next_record();
+
+  Seams seams_;
+  QuorumMembers& members_;
+  ConfigurationChanges& changes_;
+  ConfigurationLog& log_;
+  Arbiter* const arbiter_;
+  Uuid watched_;                   // the ballot under which lags_ were measured
+  std::array<VoterLags, 2> lags_;  // in the order of the configuration
+  bool tending_ = false;
+  Signal wake_;
+  Tasks tasks_;  // destroyed first
+};
+
+}  // namespace varve
