@@ -18,7 +18,7 @@
 
 #include "java/native/java_call.h"
 #include "java/native/java_timers.h"
-#include "library/state/throw_place.h"
+#include "library/state/program/throw_place.h"
 #include "varve/calls.h"
 #include "varve/state_machine.h"
 

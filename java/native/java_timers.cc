@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "library/records/map_set.h"
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
 
 namespace varve::java {
 

@@ -15,7 +15,7 @@
 #include "base/start_thread.h"
 #include "java/native/named_options.h"
 #include "library/api/stop_deadline.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "varve/named_client.h"
 #include "varve/version.h"
 

@@ -17,7 +17,7 @@
 #include "base/tasks.h"
 #include "journal/journal_follower.h"
 #include "journal/journal_url.h"
-#include "library/state/later_records.h"
+#include "library/state/apply/later_records.h"
 
 namespace varve {
 

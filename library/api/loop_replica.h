@@ -34,8 +34,8 @@
 #include "library/replica/reader_groups.h"
 #include "library/replica/replica_start.h"
 #include "library/server/request_counts.h"
-#include "library/state/call_waits.h"
 #include "library/state/published_view.h"
+#include "library/state/submit/call_waits.h"
 #include "varve/replica.h"
 
 namespace varve {

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "library/api/loop_replica.h"
 #include "library/query/call_runner.h"
-#include "library/state/program_state.h"
+#include "library/state/program/program_state.h"
 
 namespace varve {
 

@@ -38,7 +38,7 @@
 #include "library/http/program_gauges.h"
 #include "library/http/replica_pages.h"
 #include "library/replica/options.h"
-#include "library/state/apply_scope.h"
+#include "library/state/apply/apply_scope.h"
 #include "store/store_address.h"
 
 namespace varve {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/flag.h"
 #include "base/result.h"
-#include "library/state/client_table.h"
+#include "library/state/submit/client_table.h"
 
 namespace varve {
 namespace {

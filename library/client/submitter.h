@@ -26,7 +26,7 @@
 #include "base/task.h"
 #include "base/tasks.h"
 #include "library/client/replica_connections.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 
 namespace varve {
 

@@ -16,7 +16,7 @@
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 #include "library/json/reply_json.h"
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 
 namespace varve {
 namespace {

@@ -22,7 +22,7 @@
 #include "library/http/api_heartbeats.h"
 #include "library/port/io_port.h"
 #include "library/port/port_peer.h"
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 
 namespace varve {
 namespace {

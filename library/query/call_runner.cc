@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/result.h"
 #include "library/records/query_scope.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "varve/calls.h"
 
 namespace varve {

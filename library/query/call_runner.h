@@ -13,7 +13,7 @@
 
 #include "journal/reign_hold.h"
 #include "library/query/query_runner.h"
-#include "library/state/call_waits.h"
+#include "library/state/submit/call_waits.h"
 
 namespace varve {
 

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/confidential.h"
 #include "base/result.h"
-#include "library/state/call_waits.h"
+#include "library/state/submit/call_waits.h"
 
 namespace varve {
 namespace {

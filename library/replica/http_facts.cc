@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 
 namespace varve {
 namespace {

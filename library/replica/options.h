@@ -6,7 +6,7 @@
 
 #include "checkpointer/checkpoint_policy.h"
 #include "journal/kinds/journal_kind.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "varve/engine.h"
 
 namespace varve {

@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "journal/reign_hold.h"
 #include "library/replica/reign_door.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "varve/replica.h"
 
 namespace varve {

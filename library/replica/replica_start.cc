@@ -23,7 +23,7 @@
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "library/replica/options.h"
-#include "library/state/validation.h"
+#include "library/state/apply/validation.h"
 
 namespace varve {
 namespace {

@@ -24,9 +24,9 @@
 #include "base/tasks.h"
 #include "library/roles/health_watch.h"
 #include "library/roles/leader_config.h"
-#include "library/state/apply_queue.h"
-#include "library/state/repeat_filter.h"
-#include "library/state/submit_queue.h"
+#include "library/state/apply/apply_queue.h"
+#include "library/state/submit/repeat_filter.h"
+#include "library/state/submit/submit_queue.h"
 
 namespace varve {
 

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 
 namespace varve {
 

@@ -18,8 +18,8 @@
 #include "journal/journal.h"
 #include "library/roles/health_watch.h"
 #include "library/roles/program_upgrade.h"
-#include "library/state/apply_queue.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/apply_queue.h"
+#include "library/state/apply/live_state.h"
 #include "library/state/state_rescue.h"
 #include "library/timers/lease_clock.h"
 

@@ -22,8 +22,8 @@
 #include "base/turns.h"
 #include "journal/journal.h"
 #include "journal/wire/wire.h"
-#include "library/state/program_state.h"
-#include "library/state/submit_queue.h"
+#include "library/state/program/program_state.h"
+#include "library/state/submit/submit_queue.h"
 
 namespace varve {
 

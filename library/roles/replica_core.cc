@@ -10,7 +10,7 @@
 #include "journal/background_work.h"
 #include "journal/cursor.h"
 #include "library/roles/other_builds.h"
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
 
 namespace varve {
 namespace {

@@ -34,9 +34,9 @@
 #include "library/roles/role_teller.h"
 #include "library/roles/standby.h"
 #include "library/roles/state_checks.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 #include "library/state/published_view.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "library/state/view_publisher.h"
 
 namespace varve {

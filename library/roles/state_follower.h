@@ -21,8 +21,8 @@
 #include "base/task.h"
 #include "editlog/format/control.h"
 #include "editlog/segment/frame_reader.h"
-#include "library/state/apply_queue.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/apply_queue.h"
+#include "library/state/apply/live_state.h"
 
 namespace varve {
 

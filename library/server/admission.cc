@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "library/query/query_runner.h"
 #include "library/records/query_scope.h"
-#include "library/state/program_state.h"
+#include "library/state/program/program_state.h"
 #include "varve/calls.h"
 
 namespace varve {

@@ -4,7 +4,7 @@
 // Threads: any. The program's validate() and SubmitterRule run on the caller's thread.
 #pragma once
 
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "varve/state_machine.h"
 
 namespace varve {

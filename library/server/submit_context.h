@@ -18,7 +18,7 @@
 #include "library/port/shared_turns.h"
 #include "library/query/query_runner.h"
 #include "library/query/watches.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "library/wire/submit_wire.h"
 
 namespace varve {

@@ -16,7 +16,7 @@
 #include "journal/wire/oldest_peer.h"
 #include "journal/wire/stall_guard.h"
 #include "library/server/admission.h"
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 
 namespace varve {
 namespace {

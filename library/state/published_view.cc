@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "library/state/call_waits.h"
+#include "library/state/submit/call_waits.h"
 
 #include "base/check.h"
 

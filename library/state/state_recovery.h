@@ -21,7 +21,7 @@
 #include "base/task.h"
 #include "journal/journal.h"
 #include "journal/open/host_images.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 
 namespace varve {
 

@@ -25,7 +25,7 @@
 #include "base/turns.h"
 #include "journal/journal.h"
 #include "journal/open/opened_journal.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 
 namespace varve {
 

@@ -19,7 +19,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 #include "library/state/published_view.h"
 
 namespace varve {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
 #include "library/timers/lease_clock.h"
 
 namespace varve {

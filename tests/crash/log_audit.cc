@@ -8,7 +8,7 @@
 #include "fsimage/image_directory.h"
 #include "journal/local/local_journal.h"
 #include "library/replica/options.h"
-#include "library/state/replay_facts.h"
+#include "library/state/program/replay_facts.h"
 #include "tests/crash/replica_process.h"
 
 namespace varve {

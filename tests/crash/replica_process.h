@@ -13,7 +13,7 @@
 
 #include "base/tasks.h"
 #include "library/roles/leader.h"
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 #include "tests/crash/digest_ledger.h"
 #include "tests/crash/submission_record.h"
 #include "tests/support/sim/sim_world.h"

@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "library/records/change_rule.h"
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 #include "tests/golden/old_rules.h"
 #include "tests/golden/page_rules.h"
 #include "tests/golden/slips.h"

@@ -1,5 +1,5 @@
 // What is remembered of numbered transactions: protocol R43.
-#include "library/state/client_table.h"
+#include "library/state/submit/client_table.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

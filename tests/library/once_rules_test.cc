@@ -1,5 +1,5 @@
 // A request takes effect once, and runs once: protocol R158 and Q18.
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 #include "tests/library/crew_hosts.h"
 
 namespace varve {

@@ -1,8 +1,8 @@
 // The mistakes of an obvious program: protocol R86, and R100 to R103.
 #include "base/confidential.h"
 #include "fsimage/section_plan.h"
-#include "library/state/image_proof.h"
-#include "library/state/record_tap.h"
+#include "library/state/image/image_proof.h"
+#include "library/state/image/record_tap.h"
 #include "tests/library/books_replicas.h"
 #include "tests/library/jobs.h"
 #include "tests/library/unchecked.h"

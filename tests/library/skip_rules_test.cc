@@ -1,5 +1,5 @@
 // A transaction is all or nothing: protocol R150, R152 to R155, R157, R159 and U25.
-#include "library/state/idempotency_keys.h"
+#include "library/state/submit/idempotency_keys.h"
 #include "tests/library/crew_hosts.h"
 
 namespace varve {

@@ -1,4 +1,4 @@
-#include "library/state/submit_queue.h"
+#include "library/state/submit/submit_queue.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

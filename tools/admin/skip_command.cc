@@ -16,7 +16,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "journal/lease_times.h"
 #include "journal/member_addresses.h"
-#include "library/state/later_records.h"
+#include "library/state/apply/later_records.h"
 #include "tools/view/frame_printer.h"
 
 namespace varve {

@@ -9,7 +9,7 @@
 
 #include "editlog/format/control.h"
 #include "editlog/format/frame.h"
-#include "library/state/later_records.h"
+#include "library/state/apply/later_records.h"
 
 namespace varve {
 

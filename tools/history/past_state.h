@@ -9,7 +9,7 @@
 
 #include <functional>
 
-#include "library/state/live_state.h"
+#include "library/state/apply/live_state.h"
 #include "tools/history/kept_history.h"
 
 namespace varve {

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "fsimage/section_plan.h"
-#include "library/state/record_tap.h"
+#include "library/state/image/record_tap.h"
 
 namespace varve {
 

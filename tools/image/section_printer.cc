@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
 #include "tools/console/count_text.h"
 #include "tools/view/record_field.h"
 #include "tools/view/record_values.h"

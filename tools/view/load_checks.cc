@@ -19,9 +19,9 @@
 #include "library/records/check_record.h"
 #include "library/rm/image_loader.h"
 #include "library/rm/image_sections.h"
-#include "library/state/client_table.h"
-#include "library/state/program_state.h"
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
+#include "library/state/program/program_state.h"
+#include "library/state/submit/client_table.h"
 #include "rm/rm.capnp.h"
 
 namespace varve {

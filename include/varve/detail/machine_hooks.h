@@ -47,7 +47,7 @@ struct MachineHooks {
   bool has_undone = false;
   bool has_touched_transient = false;  // since the transaction began
   StateLayout layout;                  // see SizedState
-  // See library/state/apply_scope.h.
+  // See library/state/apply/apply_scope.h.
   std::uint64_t applying_txid = 0;
   std::uint64_t applying_thread = 0;
   // See library/records/change_rule.h.

@@ -1,4 +1,4 @@
-// Where the members of a state lie, for library/state/member_check.h.
+// Where the members of a state lie, for library/state/program/member_check.h.
 #pragma once
 
 #include <cstddef>

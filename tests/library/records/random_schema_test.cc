@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "library/records/canonical_form.h"
-#include "library/state/shaped_schema.h"
+#include "library/state/program/shaped_schema.h"
 #include "tests/library/records/parsed_schema.h"
 #include "tests/support/first_seed.h"
 

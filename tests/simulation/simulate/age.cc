@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "fsimage/image_directory.h"
 #include "journal/stored/stored_opening.h"
-#include "library/state/client_table.h"
+#include "library/state/submit/client_table.h"
 #include "tests/simulation/simulate/tool.h"
 
 namespace varve::sim {

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "library/records/map_set.h"
-#include "library/state/timer_set.h"
+#include "library/state/apply/timer_set.h"
 #include "tests/simulation/simulate/faults.h"
 #include "tests/simulation/simulate/stage.h"
 
