@@ -16,13 +16,9 @@ endif()
 # The seams' real forms, for main() of tools and for open() of the public library.
 varve_library(base_real
   SOURCES real/*.cc ../store/real/builtin_stores.cc
-  EXCEPT real/authorities.cc real/certificates.cc real/loop_thread.cc real/openssl.cc
-         real/tls_context.cc real/tls_listener.cc real/tls_network.cc real/tls_stream.cc
-         real/real_io_threads.cc
   LINKS varve_base varve_store ${CMAKE_DL_LIBS})
 
 # Beside them, so that who needs no TLS does not load OpenSSL.
 varve_library(base_tls
-  SOURCES real/tls_*.cc real/authorities.cc real/certificates.cc real/loop_thread.cc real/openssl.cc
-          real/real_io_threads.cc
+  SOURCES loop/*.cc tls/*.cc
   LINKS varve_base_real OpenSSL::SSL OpenSSL::Crypto)

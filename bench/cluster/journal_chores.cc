@@ -6,8 +6,8 @@
 #include <chrono>
 
 #include "base/real/real_seams.h"
-#include "base/real/tls_network.h"
 #include "base/result.h"
+#include "base/tls/tls_network.h"
 #include "journal/admin/member_change.h"
 #include "journal/admin/quorum_format.h"
 

@@ -7,7 +7,7 @@
 #include <deque>
 
 #include "base/bytes.h"
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "base/result.h"
 #include "bench/cluster/store_server.h"
 #include "bench/load/bench_options.h"

@@ -13,7 +13,7 @@
 #include <memory>
 #include <string>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "varve/error.h"
 
 namespace varve {

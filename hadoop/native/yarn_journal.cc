@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "hadoop/native/operation_reader.h"

@@ -19,7 +19,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "hadoop/native/java_parts.h"
 #include "hadoop/native/java_store.h"
 #include "hadoop/native/reign_gate.h"

@@ -8,6 +8,7 @@ add_custom_command(
   DEPENDS page.html ${PROJECT_SOURCE_DIR}/cmake/EmbedFile.cmake
   VERBATIM)
 
+# The HTTP server shares this library, because each further library slows the build.
 varve_library(health
-  SOURCES *.cc ${page}
+  SOURCES *.cc ../../base/http/*.cc ${page}
   LINKS varve_journal varve_base_real varve_base_tls PkgConfig::varve_kj_http)

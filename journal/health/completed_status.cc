@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 #include "journal/health/process_facts.h"
 
 namespace varve {

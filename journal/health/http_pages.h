@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/http/page_service.h"
 #include "base/task.h"
-#include "journal/health/page_service.h"
 #include "journal/health/process_facts.h"
 #include "journal/node/copy/node_status.h"
 

@@ -6,13 +6,13 @@
 
 #include <utility>
 
+#include "base/http/http_server.h"
+#include "base/http/page_hosts.h"
 #include "base/kj_error.h"
 #include "base/real/open_seams.h"
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "journal/health/http_pages.h"
-#include "journal/health/http_server.h"
-#include "journal/health/page_hosts.h"
 #include "journal/health/status_mirror.h"
 
 namespace varve {

@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/loop/loop_thread.h"
 #include "base/real/descriptors.h"
 #include "base/real/host_name.h"
-#include "base/real/loop_thread.h"
 #include "base/real/peer_user.h"
 #include "base/result.h"
 #include "journal/health/completed_status.h"

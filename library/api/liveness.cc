@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "journal/kinds/replica_survey.h"

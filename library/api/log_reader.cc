@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/digest.h"
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "base/result.h"
 #include "base/uuid.h"
 #include "editlog/format/log_level.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 
 namespace varve {
 namespace {

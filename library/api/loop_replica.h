@@ -23,8 +23,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/real/loop_thread.h"
-#include "base/real/real_io_threads.h"
+#include "base/loop/loop_thread.h"
+#include "base/loop/real_io_threads.h"
 #include "journal/node/peer_roles.h"
 #include "journal/wire/replica_health.h"
 #include "library/api/loop_pulse.h"

@@ -12,7 +12,7 @@
 
 #include <memory>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "varve/client.h"
 
 namespace varve {

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "journal/health/http_response.h"
+#include "base/http/http_response.h"
 #include "library/json/record_printer.h"
 #include "library/query/answer_room.h"
 #include "varve/query.h"

@@ -9,8 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/http/http_stream.h"
 #include "base/task.h"
-#include "journal/health/http_stream.h"
 #include "library/http/api_codec.h"
 #include "library/port/io_link.h"
 #include "library/port/port_load.h"

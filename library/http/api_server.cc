@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/http/http_stream.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/signal.h"
-#include "journal/health/http_stream.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
 #include "library/http/api_heartbeats.h"

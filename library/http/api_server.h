@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "base/real/real_io_threads.h"
-#include "journal/health/page_hosts.h"
+#include "base/http/page_hosts.h"
+#include "base/loop/real_io_threads.h"
 #include "journal/node/peer_roles.h"
 #include "library/http/api_requests.h"
 #include "library/port/port_load.h"

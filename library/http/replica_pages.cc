@@ -7,14 +7,14 @@
 #include <string_view>
 #include <utility>
 
+#include "base/http/http_server.h"
 #include "base/kj_error.h"
+#include "base/loop/loop_thread.h"
 #include "base/real/host_name.h"
-#include "base/real/loop_thread.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
 #include "journal/health/health_findings.h"
 #include "journal/health/health_output.h"
-#include "journal/health/http_server.h"
 #include "journal/health/prometheus_writer.h"
 #include "journal/wire/work_findings.h"
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <mutex>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "journal/backup/running_backup.h"
 
 namespace varve {

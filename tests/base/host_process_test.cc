@@ -5,7 +5,7 @@
 #include <csignal>
 
 #include "base/known_addresses.h"
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 
 namespace varve {
 namespace {

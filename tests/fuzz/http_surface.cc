@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "journal/health/head_rules.h"
+#include "base/http/head_rules.h"
 #include "library/http/api_codec.h"
 #include "tests/fuzz/entry_points.h"
 #include "tests/fuzz/seeds.h"

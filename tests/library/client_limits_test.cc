@@ -8,7 +8,7 @@
 #include <future>
 #include <system_error>
 
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 #include "base/start_thread.h"
 #include "library/replica/query_threads.h"
 #include "tests/library/jobs.h"

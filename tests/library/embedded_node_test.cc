@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/real/real_seams.h"
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 #include "journal/admin/quorum_format.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/page_client.h"

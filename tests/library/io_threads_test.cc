@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/real/real_io_threads.h"
+#include "base/loop/real_io_threads.h"
 #include "tests/library/ledger_machine.h"
 #include "tests/support/temp_directory.h"
 #include "tests/tools/journalnode/certificates.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/deadline.h"
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 #include "tools/console/count_text.h"
 
 namespace varve {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "base/real/trust.h"
 #include "base/seams.h"
 #include "base/task.h"
+#include "base/tls/trust.h"
 #include "tools/doctor/findings.h"
 #include "varve/error.h"
 

@@ -8,12 +8,12 @@
 #include <string>
 
 #include "base/check.h"
+#include "base/http/http_server.h"
+#include "base/http/page_service.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/turns.h"
 #include "base/uuid.h"
-#include "journal/health/http_server.h"
-#include "journal/health/page_service.h"
 #include "tools/console/program_main.h"
 #include "tools/history/browser_query.h"
 #include "tools/history/browser_rows.h"

@@ -13,9 +13,9 @@
 
 #include "base/host_port.h"
 #include "base/real/host_name.h"
-#include "base/real/tls_network.h"
 #include "base/result.h"
 #include "base/text/log_output.h"
+#include "base/tls/tls_network.h"
 #include "journal/journal_url.h"
 #include "journal/node/peer_roles.h"
 #include "library/api/hosted_node.h"

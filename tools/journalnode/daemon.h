@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/real/certificates.h"
+#include "base/tls/certificates.h"
 #include "library/config/all_options.h"
 #include "tools/journalnode/command_line.h"
 #include "varve/error.h"

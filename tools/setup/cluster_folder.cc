@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "base/os_error.h"
-#include "base/real/openssl.h"
 #include "base/result.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
+#include "base/tls/openssl.h"
 #include "library/config/config_file.h"
 #include "library/config/profile.h"
 

@@ -9,8 +9,8 @@
 #include <system_error>
 #include <utility>
 
-#include "base/real/certificates.h"
 #include "base/result.h"
+#include "base/tls/certificates.h"
 #include "tools/setup/revocation_list.h"
 
 namespace varve {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/real/authorities.h"
-#include "base/real/openssl.h"
 #include "base/result.h"
+#include "base/tls/authorities.h"
+#include "base/tls/openssl.h"
 
 namespace varve {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/real/openssl.h"
+#include "base/tls/openssl.h"
 #include "tools/setup/authority.h"
 #include "varve/error.h"
 

@@ -13,12 +13,12 @@
 #include <vector>
 
 #include "base/os_error.h"
-#include "base/real/openssl.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
 #include "base/text/wall_time.h"
+#include "base/tls/openssl.h"
 #include "tools/console/count_text.h"
 #include "tools/console/exit_status.h"
 #include "tools/setup/cluster_folder.h"

@@ -5,8 +5,8 @@
 
 #include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
-#include "base/real/tls_network.h"
 #include "base/text/utf8.h"
+#include "base/tls/tls_network.h"
 #include "tools/console/exit_status.h"
 #include "tools/view/view_command.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 #include "tests/support/temp_directory.h"
 
 namespace varve::testing {

@@ -1,4 +1,4 @@
-#include "journal/health/http_server.h"
+#include "base/http/http_server.h"
 
 #include <gmock/gmock.h>
 #include <kj/debug.h>

@@ -1,4 +1,4 @@
-#include "journal/health/page_hosts.h"
+#include "base/http/page_hosts.h"
 
 #include <gtest/gtest.h>
 

@@ -4,9 +4,9 @@
 #include <regex>
 
 #include "base/check.h"
+#include "base/http/http_server.h"
 #include "base/real/real_seams.h"
 #include "journal/health/http_pages.h"
-#include "journal/health/http_server.h"
 #include "tests/process/child_process.h"
 #include "tests/support/chromium.h"
 #include "tests/support/temp_directory.h"

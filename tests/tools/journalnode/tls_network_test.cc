@@ -1,6 +1,6 @@
 // TLS over the simulated network. OpenSSL uses real random numbers, but all times are
 // simulated.
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 
 #include <gmock/gmock.h>
 #include <openssl/ssl.h>
@@ -9,7 +9,7 @@
 #include <deque>
 #include <memory>
 
-#include "base/real/tls_stream.h"
+#include "base/tls/tls_stream.h"
 #include "journal/wire/node_connection.h"
 #include "tests/support/sim/sim_world.h"
 #include "tests/tools/journalnode/certificates.h"

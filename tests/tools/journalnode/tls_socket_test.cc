@@ -6,9 +6,9 @@
 
 #include "base/kj_error.h"
 #include "base/real/real_seams.h"
-#include "base/real/tls_context.h"
-#include "base/real/tls_network.h"
-#include "base/real/tls_stream.h"
+#include "base/tls/tls_context.h"
+#include "base/tls/tls_network.h"
+#include "base/tls/tls_stream.h"
 #include "base/whole_file.h"
 #include "tests/support/sim/sim_world.h"
 #include "tests/tools/journalnode/certificates.h"

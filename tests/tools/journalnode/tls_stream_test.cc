@@ -1,5 +1,5 @@
 // Our stream is the client. The server is plain OpenSSL, and the test carries each byte by hand.
-#include "base/real/tls_stream.h"
+#include "base/tls/tls_stream.h"
 
 #include <gmock/gmock.h>
 #include <openssl/err.h>
@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "base/kj_error.h"
-#include "base/real/tls_context.h"
 #include "base/signal.h"
 #include "base/task.h"
+#include "base/tls/tls_context.h"
 #include "tests/tools/journalnode/certificates.h"
 
 namespace varve {

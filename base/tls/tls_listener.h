@@ -11,9 +11,9 @@
 #include <map>
 
 #include "base/network.h"
-#include "base/real/tls_network.h"
 #include "base/task.h"
 #include "base/tasks.h"
+#include "base/tls/tls_network.h"
 
 namespace varve {
 

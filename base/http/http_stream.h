@@ -19,8 +19,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/http/http_response.h"
 #include "base/task.h"
-#include "journal/health/http_response.h"
 #include "varve/error.h"
 
 namespace varve {

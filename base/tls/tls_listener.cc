@@ -1,4 +1,4 @@
-#include "base/real/tls_listener.h"
+#include "base/tls/tls_listener.h"
 
 #include <kj/debug.h>
 

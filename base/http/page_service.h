@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/clock.h"
-#include "journal/health/http_stream.h"
-#include "journal/health/page_hosts.h"
+#include "base/http/http_stream.h"
+#include "base/http/page_hosts.h"
 
 namespace varve {
 

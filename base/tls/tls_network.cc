@@ -1,4 +1,4 @@
-#include "base/real/tls_network.h"
+#include "base/tls/tls_network.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -15,15 +15,15 @@
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/patience.h"
-#include "base/real/authorities.h"
-#include "base/real/certificates.h"
 #include "base/real/descriptors.h"
-#include "base/real/tls_context.h"
-#include "base/real/tls_listener.h"
-#include "base/real/tls_stream.h"
 #include "base/result.h"
 #include "base/start_thread.h"
 #include "base/text/printable.h"
+#include "base/tls/authorities.h"
+#include "base/tls/certificates.h"
+#include "base/tls/tls_context.h"
+#include "base/tls/tls_listener.h"
+#include "base/tls/tls_stream.h"
 #include "base/whole_file.h"
 
 namespace varve {

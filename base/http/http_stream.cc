@@ -1,4 +1,4 @@
-#include "journal/health/http_stream.h"
+#include "base/http/http_stream.h"
 
 #include <fmt/format.h>
 
@@ -8,11 +8,11 @@
 #include <charconv>
 #include <utility>
 
+#include "base/http/head_rules.h"
 #include "base/kj_error.h"
 #include "base/result.h"
 #include "base/text/kj_text.h"
 #include "base/text_parts.h"
-#include "journal/health/head_rules.h"
 
 namespace varve {
 namespace {

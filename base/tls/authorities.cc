@@ -1,4 +1,4 @@
-#include "base/real/authorities.h"
+#include "base/tls/authorities.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

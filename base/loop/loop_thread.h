@@ -22,8 +22,8 @@
 
 #include "base/check.h"
 #include "base/real/real_seams.h"
-#include "base/real/tls_network.h"
 #include "base/tasks.h"
+#include "base/tls/tls_network.h"
 #include "varve/error.h"
 #include "varve/tls_files.h"
 

@@ -1,4 +1,4 @@
-#include "base/real/tls_stream.h"
+#include "base/tls/tls_stream.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,11 +18,11 @@
 #include "base/check.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
-#include "base/real/authorities.h"
-#include "base/real/certificates.h"
-#include "base/real/tls_buffers.h"
-#include "base/real/tls_context.h"
 #include "base/task.h"
+#include "base/tls/authorities.h"
+#include "base/tls/certificates.h"
+#include "base/tls/tls_buffers.h"
+#include "base/tls/tls_context.h"
 
 namespace varve {
 namespace {

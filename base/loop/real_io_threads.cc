@@ -1,4 +1,4 @@
-#include "base/real/real_io_threads.h"
+#include "base/loop/real_io_threads.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

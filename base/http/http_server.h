@@ -13,10 +13,10 @@
 #include <map>
 #include <string>
 
+#include "base/http/page_service.h"
 #include "base/network.h"
 #include "base/task.h"
 #include "base/tasks.h"
-#include "journal/health/page_service.h"
 #include "varve/log_sink.h"
 
 namespace varve {

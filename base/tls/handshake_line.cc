@@ -1,4 +1,4 @@
-#include "base/real/handshake_line.h"
+#include "base/tls/handshake_line.h"
 
 #include <utility>
 

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "base/real/openssl.h"
-#include "base/real/trust.h"
+#include "base/tls/openssl.h"
+#include "base/tls/trust.h"
 
 namespace varve {
 

@@ -1,4 +1,4 @@
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 
 #include <pthread.h>
 

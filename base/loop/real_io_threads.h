@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/io_threads.h"
-#include "base/real/loop_thread.h"
+#include "base/loop/loop_thread.h"
 
 namespace varve {
 

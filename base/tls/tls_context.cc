@@ -1,4 +1,4 @@
-#include "base/real/tls_context.h"
+#include "base/tls/tls_context.h"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/real/authorities.h"
-#include "base/real/certificates.h"
-#include "base/real/openssl.h"
 #include "base/result.h"
+#include "base/tls/authorities.h"
+#include "base/tls/certificates.h"
+#include "base/tls/openssl.h"
 
 namespace varve {
 namespace {

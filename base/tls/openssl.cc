@@ -1,4 +1,4 @@
-#include "base/real/openssl.h"
+#include "base/tls/openssl.h"
 
 #include <fmt/format.h>
 #include <openssl/err.h>

@@ -1,4 +1,4 @@
-#include "base/real/certificates.h"
+#include "base/tls/certificates.h"
 
 #include <fmt/format.h>
 #include <openssl/bio.h>
@@ -14,8 +14,8 @@
 
 #include "base/check.h"
 #include "base/host_port.h"
-#include "base/real/authorities.h"
-#include "base/real/openssl.h"
+#include "base/tls/authorities.h"
+#include "base/tls/openssl.h"
 
 namespace varve {
 
