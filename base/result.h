@@ -18,14 +18,14 @@ inline Result<void> ok() {
 #define TRY(expression)                                                                      \
   do {                                                                                       \
     auto try_result = (expression);                                                          \
-    if (!try_result) return ::tl::unexpected<::varve::Error>(std::move(try_result.error())); \
+    if (!try_result) return std::unexpected<::varve::Error>(std::move(try_result.error())); \
   } while (false)
 
 // ASSIGN_OR_RETURN(auto x, expression that gives Result<T>);
 #define ASSIGN_OR_RETURN(target, expression)                     \
   auto VARVE_CONCAT(try_result_, __LINE__) = (expression);       \
   if (!VARVE_CONCAT(try_result_, __LINE__))                      \
-    return ::tl::unexpected<::varve::Error>(                     \
+    return std::unexpected<::varve::Error>(                     \
         std::move(VARVE_CONCAT(try_result_, __LINE__).error())); \
   target = std::move(*VARVE_CONCAT(try_result_, __LINE__))
 
@@ -33,12 +33,12 @@ inline Result<void> ok() {
 #define CO_TRY(expression)                                                                      \
   do {                                                                                          \
     auto try_result = (expression);                                                             \
-    if (!try_result) co_return ::tl::unexpected<::varve::Error>(std::move(try_result.error())); \
+    if (!try_result) co_return std::unexpected<::varve::Error>(std::move(try_result.error())); \
   } while (false)
 
 #define CO_ASSIGN_OR_RETURN(target, expression)                  \
   auto VARVE_CONCAT(try_result_, __LINE__) = (expression);       \
   if (!VARVE_CONCAT(try_result_, __LINE__))                      \
-    co_return ::tl::unexpected<::varve::Error>(                  \
+    co_return std::unexpected<::varve::Error>(                  \
         std::move(VARVE_CONCAT(try_result_, __LINE__).error())); \
   target = std::move(*VARVE_CONCAT(try_result_, __LINE__))

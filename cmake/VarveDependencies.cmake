@@ -24,7 +24,7 @@ macro(varve_need_modules target package)
   varve_need(${target}_FOUND "${modules}" ${package})
 endmacro()
 
-# tests/platforms/arm takes Debian's cross compiler, which is older.
+# tests/platforms/arm takes the newest cross compiler of conda-forge, which is GCC 15.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16
    AND NOT CMAKE_CROSSCOMPILING)
   # CMake would keep this compiler for the build directory, also after the user has a newer one.
@@ -42,7 +42,6 @@ if(CapnProto_FOUND AND NOT CapnProto_VERSION MATCHES "^(0\\.9|1)\\.")  # see bas
 endif()
 varve_need_package(fmt libfmt-dev 9)
 varve_need_package(Boost libboost-filesystem-dev 1.74 CONFIG COMPONENTS filesystem)
-varve_need_package(tl-expected libexpected-dev)
 varve_need_package(OpenSSL libssl-dev 3)
 varve_need_package(Threads libc6-dev)
 varve_need_package(PkgConfig pkg-config)

@@ -19,7 +19,6 @@ add_library(varve::varve ALIAS varve_shared)
 add_library(varve::static ALIAS varve_static)
 foreach(library varve_shared varve_static)
   target_compile_features(${library} INTERFACE cxx_std_23)
-  target_compile_options(${library} INTERFACE -fno-strict-aliasing)  # see varve_flags
   target_include_directories(${library} INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
@@ -27,8 +26,8 @@ foreach(library varve_shared varve_static)
     target_include_directories(${library} INTERFACE
       $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/${VARVE_KJ_HEADERS}>)
   endif()
-  # The public headers show these two.
-  target_link_libraries(${library} PUBLIC tl::expected PkgConfig::varve_capnp)
+  # The public headers show Cap'n Proto.
+  target_link_libraries(${library} PUBLIC PkgConfig::varve_capnp)
   set_target_properties(${library} PROPERTIES OUTPUT_NAME varve LINKER_LANGUAGE CXX)
 endforeach()
 set(hidden_libraries fmt::fmt PkgConfig::varve_kj_http PkgConfig::xxhash PkgConfig::zstd

@@ -38,21 +38,22 @@ endfunction()
 
 # No header may have a path: the compiler's cache would then serve only this clone.
 set(headers
+  <base/nodiscard_promise.h>
   <algorithm> <array> <atomic> <chrono> <compare> <condition_variable> <coroutine> <cstring> <deque>
-  <functional> <future> <iterator> <map> <memory> <mutex> <optional> <ranges> <set> <span> <string>
-  <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>
+  <expected> <functional> <future> <iterator> <map> <memory> <mutex> <optional> <ranges> <set>
+  <span> <string> <string_view> <thread> <tuple> <unordered_map> <utility> <variant> <vector>
   <capnp/message.h> <capnp/serialize.h>
   <kj/async-io.h> <kj/async.h> <kj/debug.h> <kj/exception.h> <kj/memory.h> <kj/vector.h>
-  <fmt/format.h> <fmt/ranges.h> <varve/detail/expected.h>)
-varve_precompiled_headers(varve_precompiled LINKS PkgConfig::varve_capnp fmt::fmt tl::expected
+  <fmt/format.h> <fmt/ranges.h>)
+varve_precompiled_headers(varve_precompiled LINKS PkgConfig::varve_capnp fmt::fmt
                           HEADERS ${headers})
 if((VARVE_SANITIZE OR VARVE_QUICK) AND VARVE_BUILD_TOOLS)
   varve_precompiled_headers(varve_precompiled_unoptimized
-    LINKS PkgConfig::varve_capnp fmt::fmt tl::expected OPTIONS -O0 HEADERS ${headers})
+    LINKS PkgConfig::varve_capnp fmt::fmt OPTIONS -O0 HEADERS ${headers})
 endif()
 if(VARVE_BUILD_TESTS)
   varve_precompiled_headers(varve_precompiled_tests
-    LINKS PkgConfig::varve_capnp fmt::fmt tl::expected GTest::gmock
+    LINKS PkgConfig::varve_capnp fmt::fmt GTest::gmock
     OPTIONS ${VARVE_TEST_OPTIONS}
     HEADERS ${headers} <fstream> <iostream> <sstream> <gmock/gmock.h> <gtest/gtest.h>)
 endif()

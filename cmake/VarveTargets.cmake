@@ -70,8 +70,7 @@ target_compile_options(varve_flags INTERFACE
 # scripts/mutants does replace them, in a debug build.
 target_compile_options(varve_flags INTERFACE
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
-# With strict aliasing g++ 14.2 can free the text of an Error twice; see
-# tests/platforms/consumer/moved_result.cc. Users' programs get the flag too.
+# Varve's own sources read arrays of words and keys from raw bytes. Users' programs need no such flag.
 target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 # No object file holds the path of the clone, so the compiler's cache serves every clone.
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
@@ -114,7 +113,7 @@ if(CMAKE_UNITY_BUILD)
 endif()
 
 if(VARVE_BUILD_FUZZ)
-  # clang 14 cannot compile a coroutine with -fsanitize=function. KJ's macros are GNU extensions.
+  # The check of function types does not suit coroutines. KJ's macros are GNU extensions.
   target_compile_options(varve_flags INTERFACE
     -fsanitize=fuzzer-no-link -fno-sanitize=function -Wno-gnu-statement-expression)
 endif()

@@ -10,7 +10,7 @@
 namespace varve {
 namespace {
 
-tl::unexpected<Error> chunk_damaged(std::uint64_t offset, std::string_view what) {
+std::unexpected<Error> chunk_damaged(std::uint64_t offset, std::string_view what) {
   return image_damaged(fmt::format("the chunk at offset {} {}", offset, what));
 }
 

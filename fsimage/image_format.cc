@@ -24,7 +24,7 @@ Digest ImageTrailer::compute_self() const {
   return digest_before_self(*this);
 }
 
-tl::unexpected<Error> image_damaged(std::string_view what) {
+std::unexpected<Error> image_damaged(std::string_view what) {
   return fail(ErrorCode::kDamaged,
               fmt::format("{}; load an older image, or restore this one from a copy", what));
 }

@@ -111,6 +111,6 @@ Result<void> check_image_trailer(const ImageTrailer& trailer, const ImageHeader&
                                  std::uint64_t file_bytes);
 
 // kDamaged with what to do about it.
-tl::unexpected<Error> image_damaged(std::string_view what);
+std::unexpected<Error> image_damaged(std::string_view what);
 
 }  // namespace varve

@@ -44,7 +44,7 @@ class Front {
   Bytes rest_;
 };
 
-tl::unexpected<Error> toc_damaged(std::uint64_t offset, std::string_view what) {
+std::unexpected<Error> toc_damaged(std::uint64_t offset, std::string_view what) {
   return image_damaged(fmt::format("the table of contents at offset {} {}", offset, what));
 }
 

@@ -18,7 +18,7 @@ constexpr std::string_view kFile = "file://";
 constexpr std::string_view kShared = "shared://";
 constexpr std::string_view kQuorum = "quorum://";
 
-tl::unexpected<Error> refuse(std::string_view url, std::string_view why) {
+std::unexpected<Error> refuse(std::string_view url, std::string_view why) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("journal address \"{}\": {}; expected file:///DIRECTORY, "
                           "shared:///DIRECTORY, quorum://HOST:PORT,.../NAME, "

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view kBehindScheme = "://";
 constexpr std::string_view kFileScheme = "file://";
 
-tl::unexpected<Error> bad_address(std::string why) {
+std::unexpected<Error> bad_address(std::string why) {
   return fail(ErrorCode::kInvalidArgument, std::move(why));
 }
 

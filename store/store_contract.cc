@@ -15,7 +15,7 @@
 namespace varve {
 namespace {
 
-tl::unexpected<Error> breach(std::string text) {
+std::unexpected<Error> breach(std::string text) {
   return fail(ErrorCode::kRefused, std::move(text));
 }
 

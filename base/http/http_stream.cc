@@ -25,11 +25,11 @@ constexpr std::size_t kHttpTrailersMax = 100;
 constexpr std::size_t kHttpDroppedBytesMax = 16 * kHttpBodyBytesMax;
 constexpr std::string_view kHttpContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
-tl::unexpected<Error> bad_message(std::string text) {
+std::unexpected<Error> bad_message(std::string text) {
   return fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
-tl::unexpected<Error> body_is_too_large() {
+std::unexpected<Error> body_is_too_large() {
   return fail(ErrorCode::kTooLarge,
               fmt::format("body: expected at most {} bytes", kHttpBodyBytesMax));
 }

@@ -52,12 +52,12 @@ std::optional<SocketEnd> socket_end(int socket, decltype(&::getpeername) ask) {
   return end;
 }
 
-tl::unexpected<Error> unreadable_table(const char* table, int error_number) {
+std::unexpected<Error> unreadable_table(const char* table, int error_number) {
   return fail(ErrorCode::kIo,
               fmt::format("{}: {}", table, std::generic_category().message(error_number)));
 }
 
-tl::unexpected<Error> no_such_socket() {
+std::unexpected<Error> no_such_socket() {
   return fail(ErrorCode::kNotFound, "the peer's socket is not on this machine");
 }
 

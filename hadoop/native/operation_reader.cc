@@ -96,7 +96,7 @@ class OperationReader {
   FieldReader& fields_;
 };
 
-tl::unexpected<Error> malformed_operation(std::uint64_t kind, std::size_t bytes) {
+std::unexpected<Error> malformed_operation(std::uint64_t kind, std::size_t bytes) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("an operation of kind {} in {} bytes is malformed: use the native "
                           "library that came with this jar",

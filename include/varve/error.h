@@ -3,12 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "varve/detail/expected.h"
 #include "varve/types.h"
 
 namespace varve {
@@ -92,16 +92,16 @@ class [[nodiscard]] Error {
 };
 
 template <typename T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
-inline tl::unexpected<Error> fail(ErrorCode code, std::string text) {
-  return tl::unexpected<Error>(Error(code, std::move(text)));
+inline std::unexpected<Error> fail(ErrorCode code, std::string text) {
+  return std::unexpected<Error>(Error(code, std::move(text)));
 }
-inline tl::unexpected<Error> fail(ErrorCode code, std::string text, ErrorCause cause) {
-  return tl::unexpected<Error>(Error(code, std::move(text), cause));
+inline std::unexpected<Error> fail(ErrorCode code, std::string text, ErrorCause cause) {
+  return std::unexpected<Error>(Error(code, std::move(text), cause));
 }
-inline tl::unexpected<Error> fail(Error error) {
-  return tl::unexpected<Error>(std::move(error));
+inline std::unexpected<Error> fail(Error error) {
+  return std::unexpected<Error>(std::move(error));
 }
 
 }  // namespace varve

@@ -231,7 +231,7 @@ std::shared_ptr<const StateView> JavaMachine::freeze() {
       static_cast<jlong>(FieldReader({exchange_.data(), exchange_.size()}).number());
   view->stand_in = [this, version = version_now(), changes] {
     JavaCall later(*callbacks_);
-    return later.invoke(failed_view_, version, changes).map([&](jobject made) {
+    return later.invoke(failed_view_, version, changes).transform([&](jobject made) {
       return later.keep(made);
     });
   };

@@ -305,7 +305,7 @@ NATIVE(void, reload, jlong handle) {
 }
 
 NATIVE(jbyteArray, status, jlong handle) {
-  return answer<jbyteArray>(env, [&] { return session_of(handle).service().map(status_of); });
+  return answer<jbyteArray>(env, [&] { return session_of(handle).service().transform(status_of); });
 }
 
 NATIVE(jbyteArray, leader, jlong handle) {

@@ -143,7 +143,7 @@ Task<Result<void>> ReadSession::send_frames(LogPosition from) {
 }
 
 // The reader asks another node. This copy looks at the damage later.
-tl::unexpected<Error> ReadSession::meet(const Error& error, TxId place) {
+std::unexpected<Error> ReadSession::meet(const Error& error, TxId place) {
   if (error.code() == ErrorCode::kDamaged) copy_.damage().note_unreadable(place, error.text());
   return fail(error);
 }

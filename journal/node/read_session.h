@@ -30,7 +30,7 @@ class ReadSession {
   Task<Error> send_all(LogPosition from);
   Task<Result<void>> send_frames(LogPosition from);
   Task<Result<std::vector<FrameView>>> read_next();
-  tl::unexpected<Error> meet(const Error& error, TxId place);
+  std::unexpected<Error> meet(const Error& error, TxId place);
   void send(const std::vector<FrameView>& frames);
   Task<void> wait_for_more();
   kj::Promise<Error> when_gone();

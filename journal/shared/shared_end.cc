@@ -12,7 +12,7 @@ namespace {
 // The read size when continuing in a segment: small, because there are usually few new frames.
 constexpr std::uint64_t kEndBlockBytes = std::uint64_t{64} << 10;
 
-tl::unexpected<Error> end_has_moved() {
+std::unexpected<Error> end_has_moved() {
   return fail(ErrorCode::kBusy, "the shared log has changed while its end was read");
 }
 

@@ -378,7 +378,7 @@ Task<Result<void>> StoredLog::list_segments() {
 
 // A store that has lost its majority may list an object that it cannot read. So such an object
 // gives kIo, and does not count as lost (S29).
-tl::unexpected<Error> StoredLog::listed_but_not_found(const std::string& missing) {
+std::unexpected<Error> StoredLog::listed_but_not_found(const std::string& missing) {
   const std::chrono::nanoseconds now = seams().clock.now();
   std::erase_if(doubts_, [now](const auto& old) { return now - old.second.last > kLongDoubt / 2; });
   Doubt& doubt = doubts_.try_emplace(missing, Doubt{now, now}).first->second;

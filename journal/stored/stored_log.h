@@ -149,7 +149,7 @@ class StoredLog {
   Task<void> drop_damaged_ends(std::map<TxId, StoredSegment>& listed);
   Task<Result<void>> adopt(std::map<TxId, StoredSegment> listed, std::string& missing);
   void forget_packed_objects();
-  tl::unexpected<Error> listed_but_not_found(const std::string& missing);
+  std::unexpected<Error> listed_but_not_found(const std::string& missing);
 
   StoredObjects objects_;
   StoredImages images_;

@@ -71,7 +71,7 @@ class PackedFrames {
     co_return frames.front();
   }
 
-  tl::unexpected<Error> damaged(std::string_view what) const {
+  std::unexpected<Error> damaged(std::string_view what) const {
     return fail(ErrorCode::kDamaged,
                 fmt::format("reading {} after txid {}: {}", where_, at_.txid.value, what));
   }

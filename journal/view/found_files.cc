@@ -61,7 +61,7 @@ SplitPath split(const std::string& path) {
   return {slash == 0 ? "/" : path.substr(0, slash), path.substr(slash + 1)};
 }
 
-tl::unexpected<Error> nothing_in(const std::string& directory, const FileSort& sort) {
+std::unexpected<Error> nothing_in(const std::string& directory, const FileSort& sort) {
   return fail(
       ErrorCode::kNotFound,
       fmt::format(

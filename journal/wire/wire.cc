@@ -68,7 +68,7 @@ Result<Value> decode_as(Bytes bytes, std::string_view what, const Take& take) {
   return *std::move(value);
 }
 
-tl::unexpected<Error> unknown(std::string_view what) {
+std::unexpected<Error> unknown(std::string_view what) {
   return fail(ErrorCode::kNewerLayout,
               fmt::format("{} of a kind that this version does not know: use a newer Varve", what));
 }

@@ -20,7 +20,7 @@ namespace {
 
 using NameList = std::vector<std::string>;
 
-tl::unexpected<Error> not_editable(const std::string& key) {
+std::unexpected<Error> not_editable(const std::string& key) {
   return fail(ErrorCode::kInvalidArgument,
               key + " is written in a form that this command cannot change; change it by hand");
 }

@@ -21,7 +21,7 @@
 namespace varve {
 namespace {
 
-tl::unexpected<Error> bad_field(std::string_view name, std::string_view expected) {
+std::unexpected<Error> bad_field(std::string_view name, std::string_view expected) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("{}: expected {}", name.substr(0, 100), expected));
 }

@@ -296,17 +296,17 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   // The frame of a task has room for all its temporaries, and a thousand requests may wait. So the
   // reading has a task of its own.
-  Task<tl::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, HttpStream& stream,
+  Task<std::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, HttpStream& stream,
                                                            ApiRoute route, const HttpHead& head,
                                                            MemoryShare& share) {
     const bool is_numbered = route == ApiRoute::kSubmit && (head.number || head.idempotency_key);
     std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
-    if (early && head.awaits_continue) co_return tl::unexpected(*std::move(early));
+    if (early && head.awaits_continue) co_return std::unexpected(*std::move(early));
     const bool has_body = stream.has_body(head);
     Result<std::string> body =
         co_await in_time<std::string>(has_body, stream.read_body(head, early ? nullptr : &share));
-    if (early) co_return tl::unexpected(*std::move(early));
-    if (!body) co_return tl::unexpected(unread_request(body.error(), is_numbered));
+    if (early) co_return std::unexpected(*std::move(early));
+    if (!body) co_return std::unexpected(unread_request(body.error(), is_numbered));
     const ApiInput input{.route = route,
                          .parameters = head.parameters,
                          .client = head.client,
@@ -323,9 +323,9 @@ class ApiServer::OnThread final : public IoPort::Part {
       request = codec().decode(input);
     else
       co_await worker_.run(on_worker);
-    if (!request) co_return tl::unexpected(api_error(request.error()));
+    if (!request) co_return std::unexpected(api_error(request.error()));
     if (!share.resize(request->bytes.size()))
-      co_return tl::unexpected(unread_request(too_many_bytes_under_way(), is_numbered));
+      co_return std::unexpected(unread_request(too_many_bytes_under_way(), is_numbered));
     co_return *std::move(request);
   }
 

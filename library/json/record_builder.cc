@@ -147,7 +147,7 @@ class MessageFiller {
   bool has_room_for(std::uint64_t more_bytes) {
     return (bytes_ += (more_bytes + 7) / 8 * 8) <= bytes_max_;
   }
-  tl::unexpected<Error> too_large() const {
+  std::unexpected<Error> too_large() const {
     return fail(ErrorCode::kTooLarge,
                 fmt::format("the message would have more than {} bytes", bytes_max_));
   }

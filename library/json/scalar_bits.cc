@@ -47,7 +47,7 @@ Result<std::uint64_t> enumerant_bits(const std::vector<std::string_view>& names,
 
 }  // namespace
 
-tl::unexpected<Error> not_a(std::string_view expected, const Element& value) {
+std::unexpected<Error> not_a(std::string_view expected, const Element& value) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("expected {}, found {}", expected, value.described()));
 }

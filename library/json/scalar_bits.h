@@ -13,7 +13,7 @@
 namespace varve {
 
 // "expected a list, found the number 7"
-tl::unexpected<Error> not_a(std::string_view expected, const Element& value);
+std::unexpected<Error> not_a(std::string_view expected, const Element& value);
 
 // Precondition: `type` is no pointer and no group. Errors: kInvalidArgument.
 Result<std::uint64_t> scalar_bits(StructPlans& plans, capnp::Type type, const Element& value);

@@ -22,7 +22,7 @@ QueryLimits limits_of_calls(QueryLimits limits) {
   return limits;
 }
 
-tl::unexpected<Error> not_called() {
+std::unexpected<Error> not_called() {
   return fail(ErrorCode::kNotActive, "only a leader with its leader lease answers calls");
 }
 

@@ -24,7 +24,7 @@ Result<void> check_query(Bytes question, const std::optional<Freshness>& wanted)
   return wanted ? check_within(within_of(*wanted)) : ok();
 }
 
-tl::unexpected<Error> not_asked() {
+std::unexpected<Error> not_asked() {
   return fail(ErrorCode::kClosed, "not asked: closing");
 }
 

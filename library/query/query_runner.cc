@@ -42,7 +42,7 @@ bool is_the_same(const Freshness& one, const Freshness& other) {
 
 }  // namespace
 
-tl::unexpected<Error> refusal_by_program(const char* what, const std::string& why) {
+std::unexpected<Error> refusal_by_program(const char* what, const std::string& why) {
   return fail(ErrorCode::kRefused, fmt::format("the state machine refuses the {}: {}", what,
                                                why.substr(0, kQueryErrorBytesMax)));
 }

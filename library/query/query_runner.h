@@ -39,7 +39,7 @@ struct QueryLimits {
 };
 
 // `what` is "query" or "call".
-tl::unexpected<Error> refusal_by_program(const char* what, const std::string& why);
+std::unexpected<Error> refusal_by_program(const char* what, const std::string& why);
 // Turns an error or an exception of the user's code into kRefused (Q2).
 // The program has chosen to show an error that it returns. An exception may quote the state.
 Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& program,

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kWatchRetryPause{100};
 
-tl::unexpected<Error> watch_is_closed() {
+std::unexpected<Error> watch_is_closed() {
   return fail(ErrorCode::kClosed, "the watch has ended with its client or replica");
 }
 
@@ -79,7 +79,7 @@ QueryWatch Watches::start(Bytes question, QueryCompletion on_answer, SeenAnswer 
                           std::string caller) {
   auto copy = [on_answer = std::move(on_answer)](Result<std::shared_ptr<SharedAnswer>> shared) {
     if (!shared) shared = fail(revealed(shared.error()));
-    if (on_answer) on_answer(shared.map([](const auto& one) { return one->answer; }));
+    if (on_answer) on_answer(shared.transform([](const auto& one) { return one->answer; }));
   };
   return start_shared(question, std::move(copy), seen, std::move(caller));
 }

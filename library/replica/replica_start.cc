@@ -36,7 +36,7 @@ constexpr std::chrono::seconds kLockPatience{5};
 // this long.
 constexpr std::chrono::seconds kEmptyQuestionPatience{1};
 
-tl::unexpected<Error> bad_option(const std::string& text) {
+std::unexpected<Error> bad_option(const std::string& text) {
   return fail(ErrorCode::kInvalidArgument, "option " + text);
 }
 

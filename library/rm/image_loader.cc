@@ -20,7 +20,7 @@ RmMeta::Record record_of(Reader reader) {
   return std::make_shared<const std::vector<std::uint64_t>>(begin, begin + words.size());
 }
 
-tl::unexpected<Error> damaged_meta(TxId txid, std::string_view what) {
+std::unexpected<Error> damaged_meta(TxId txid, std::string_view what) {
   return fail(
       ErrorCode::kDamaged,
       fmt::format("loading the image of txid {}: the record of meta {}; load an older image",

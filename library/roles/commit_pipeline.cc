@@ -241,7 +241,7 @@ kj::Promise<Result<TxId>> CommitPipeline::frame_record(FrameKind kind, std::stri
   const auto on_end = [=, this](Result<FramePtr>&& frame,
                                 kj::PromiseFulfiller<Result<TxId>>& done) {
     side_records_ -= on_the_side;
-    done.fulfill(frame.map([](const FramePtr& record) { return record->header().last(); }));
+    done.fulfill(frame.transform([](const FramePtr& record) { return record->header().last(); }));
     if (!frame && has_checksums) logs_checksums_ = has_named_build_ = false;
     // Nothing was framed, or the writer's close has given the last checksums up.
     const bool is_harmless = !frame && (frame.error().code() == ErrorCode::kNoSpace ||

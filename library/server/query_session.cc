@@ -24,7 +24,7 @@ constexpr std::uint64_t kUnreadBytesMax = 16U << 20;
 constexpr std::uint64_t kWatchBytesToPause = 256U << 10;
 constexpr std::uint64_t kBytesBesideQuestion = 256;
 
-tl::unexpected<Error> not_read() {
+std::unexpected<Error> not_read() {
   return fail(ErrorCode::kBusy, "the answers before this one are not read yet");
 }
 
@@ -191,7 +191,7 @@ void QuerySession::on_change(std::uint64_t number,
   }
   if (shared && AnswerRoom::is_large((*shared)->answer))
     return add_large_answer(number, *shared, is_last);
-  add_answer(number, shared.map([](const auto& one) { return one->answer; }), is_last);
+  add_answer(number, shared.transform([](const auto& one) { return one->answer; }), is_last);
 }
 
 void QuerySession::on_answer(std::uint64_t number, Result<Answer> answer,

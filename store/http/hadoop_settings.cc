@@ -31,7 +31,7 @@ std::string place_in(const std::string& file, const XmlElement& element) {
   return fmt::format("{}, line {}", file, element.line);
 }
 
-tl::unexpected<Error> not_understood(const std::string& file, const XmlElement& element,
+std::unexpected<Error> not_understood(const std::string& file, const XmlElement& element,
                                      std::string_view why) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", place_in(file, element), why));
 }

@@ -180,7 +180,7 @@ class HdfsStore final : public Store {
           has_cause(result, Cause::kSafeMode)) {
         if (active_.exchange(number) != number) ++reconnects_;
         has_answered_ = true;
-        return in_store<T>(address_, doing, name, std::move(result).map_error(&HdfsError::error));
+        return in_store<T>(address_, doing, name, std::move(result).transform_error(&HdfsError::error));
       }
       // A late failure of a NameNode that was left changes nothing.
       if (active_.compare_exchange_strong(number, (number + 1) % nodes_.size())) ++reconnects_;
@@ -334,7 +334,7 @@ class HdfsStore final : public Store {
       if (waits && http_.is_abandoned())
         return fail(Cause::kDataNode, ErrorCode::kIo, "nobody waits for this write any more");
       if (waits) continue;
-      if (failure) return tl::unexpected(*failure);
+      if (failure) return std::unexpected(*failure);
       if (follows_a_stalled_overwrite(node, path)) {
         twin_writes_.await(twins, std::chrono::seconds(1));  // the caller tries again at once
         return fail(Cause::kDataNode, ErrorCode::kIo, "its last write waits for a silent DataNode");

@@ -136,7 +136,7 @@ HdfsResult<HttpAnswer> NameNodeClient::send(HttpRequest request) {
   }
   is_silent_ = false;
   if (answer->is_success() || (transfers && answer->status == 307)) return std::move(*answer);
-  return tl::unexpected(error_of_hdfs(*answer));
+  return std::unexpected(error_of_hdfs(*answer));
 }
 
 HdfsResult<HttpAnswer> NameNodeClient::ask(const char* method, const std::string& path,

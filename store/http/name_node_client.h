@@ -42,17 +42,17 @@ struct HdfsError {
 };
 
 template <typename T>
-using HdfsResult = tl::expected<T, HdfsError>;
+using HdfsResult = std::expected<T, HdfsError>;
 
 // As TRY, for an HdfsResult.
 #define TRY_HDFS(expression)                                  \
   do {                                                        \
     if (const auto& try_result = (expression); !try_result)   \
-      return ::tl::unexpected<HdfsError>(try_result.error()); \
+      return std::unexpected<HdfsError>(try_result.error()); \
   } while (false)
 
-inline tl::unexpected<HdfsError> fail(HdfsError::Cause cause, ErrorCode code, std::string text) {
-  return tl::unexpected<HdfsError>({Error(code, std::move(text)), cause});
+inline std::unexpected<HdfsError> fail(HdfsError::Cause cause, ErrorCode code, std::string text) {
+  return std::unexpected<HdfsError>({Error(code, std::move(text)), cause});
 }
 
 template <typename T>

@@ -84,7 +84,7 @@ class NodeFixture : public ::testing::Test {
     open.namespace_id = {};
     auto connection = world_.wait(
         NodeConnection::open(client(), kNodeAddress, std::move(open), std::chrono::seconds(30)));
-    if (!connection) return tl::unexpected(connection.error());
+    if (!connection) return std::unexpected(connection.error());
     return world_.wait((*connection)->ask(std::move(request)));
   }
   ErrorCode refusal_of(wire::Request request, const std::string& journal = "rm") {

@@ -137,14 +137,14 @@ class SimWriter {
   Result<void> open(QuorumOptions options = {}) {
     auto journal = cluster_.world().wait(
         QuorumJournal::open(cluster_.client(client_), cluster_.url(), options));
-    if (!journal) return tl::unexpected(journal.error());
+    if (!journal) return std::unexpected(journal.error());
     journal_ = kj::mv(*journal);
     return {};
   }
   Result<void> reign(SchemaInfo schema = {}) {
     WriterClaim claim{"writer", "host", std::move(schema)};
     auto writer = cluster_.world().wait(journal_->become_writer(std::move(claim)));
-    if (!writer) return tl::unexpected(writer.error());
+    if (!writer) return std::unexpected(writer.error());
     writer_ = kj::mv(*writer);
     return {};
   }

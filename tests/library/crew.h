@@ -139,7 +139,7 @@ class Crew : public RecordState<Request, Request> {
   Result<Reply> answer(Call& call, Request::Reader message) const {
     if (message.getVerb() == "hook") return Reply{.code = probes().on_read(call.view())};
     if (message.getVerb() == "put")
-      return call.reign().submit(MessageBytes(message)).get().map([](const Committed& done) {
+      return call.reign().submit(MessageBytes(message)).get().transform([](const Committed& done) {
         return done.reply;
       });
     return Reply{timers.renew(call, message.getItem().getKey()) ? 1U : 0U,

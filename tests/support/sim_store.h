@@ -176,7 +176,7 @@ class SimStore {
   std::chrono::nanoseconds way() {
     return happens(faults.slow, "slow") ? long_delay() : (latency + up_to(latency)) / 2;
   }
-  tl::unexpected<Error> refusal(ErrorCode code, const std::string& name) const {
+  std::unexpected<Error> refusal(ErrorCode code, const std::string& name) const {
     return fail(code, address_ + "/" + name + ": " + std::string(to_string(code)));
   }
 

@@ -45,7 +45,7 @@ struct AuthorityChange {
   }
 };
 
-tl::unexpected<Error> too_early(const std::string& why, const char* stage) {
+std::unexpected<Error> too_early(const std::string& why, const char* stage) {
   return fail(
       ErrorCode::kRefused,
       fmt::format("{}; first run `varve cluster change-ca --stage {}`, and its steps", why, stage));

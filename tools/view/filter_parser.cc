@@ -152,7 +152,7 @@ class FilterParser {
     if (at_ == begin) return wrong(what);
     return text_.substr(begin, at_ - begin);
   }
-  tl::unexpected<Error> wrong(const std::string& expected) const {
+  std::unexpected<Error> wrong(const std::string& expected) const {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("expected {} at character {} of \"{}{}\"", expected, at_ + 1,
                             text_.substr(0, kFilterBytesQuoted),

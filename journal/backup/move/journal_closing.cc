@@ -48,7 +48,7 @@ class NoTarget final : public JournalTarget {
   const std::vector<Member> members_{{Uuid{1, 0}, std::string(kClosedAddress), MemberRole::kVoter}};
 };
 
-tl::unexpected<Error> is_only_a_copy(const std::string& place) {
+std::unexpected<Error> is_only_a_copy(const std::string& place) {
   return fail(ErrorCode::kRefused,
               place +
                   " is a backup, an unfinished move or restore, or one copy of a journal that "

@@ -317,7 +317,7 @@ class RepairWork {
     std::uint64_t offset = 0;
     const DroppedLines append = [&](const std::string& lines) {
       return file->write(std::exchange(offset, offset + lines.size()), {as_bytes(lines)})
-          .then([](Result<void>&& written) { return written.map([] { return true; }); });
+          .then([](Result<void>&& written) { return written.transform([] { return true; }); });
     };
     CO_TRY(co_await print_dropped(append));
     co_return co_await file->sync();

@@ -110,7 +110,7 @@ Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
   TRY(image_.emplace(source).compare(written, program_));
   image_checksums_ = options_.accepts_changed_replay ? 0 : checksums_in(source, options_.build);
   begin_replacement();
-  TRY(machine_.load(*image_).map_error(error_of_program));
+  TRY(machine_.load(*image_).transform_error(error_of_program));
 #ifdef __GLIBC__
   // Other threads build the new state, and glibc would not give them the memory of the old one.
   if (generation_ > 0) ::malloc_trim(0);
@@ -120,12 +120,12 @@ Result<void> LiveState::load(ImageSource& source, const SchemaInfo& written) {
 
 Result<void> LiveState::finish_load() {
   TRY(clients_.finish_load());
-  const Result<void> finished = finish_load_of(machine_).map_error(error_of_program);
+  const Result<void> finished = finish_load_of(machine_).transform_error(error_of_program);
   image_.reset();
   TRY(finished);
   TRY(program_.finish_load());
   program_.residue().settle();
-  if (maps_ != nullptr) TRY(detail::MapSet::of(*maps_).check_constructor().map_error(as_refusal));
+  if (maps_ != nullptr) TRY(detail::MapSet::of(*maps_).check_constructor().transform_error(as_refusal));
   return check_loaded(machine_, image_checksums_);
 }
 

@@ -80,7 +80,7 @@ void ImageGate::consume(std::uint32_t section_id, ChunkConsumer consumer) {
     if (section.info.id == section_id) records_ += section.records;
   consumer = [loaded = loaded_, take = std::move(consumer)](std::uint32_t chunk,
                                                             const RecordView& records) {
-    Result<void> taken = take(chunk, records).map_error(error_of_program);
+    Result<void> taken = take(chunk, records).transform_error(error_of_program);
     *loaded += records.count();
     return taken;
   };

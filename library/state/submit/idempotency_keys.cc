@@ -23,7 +23,7 @@ constexpr std::uint64_t kKeyAgeingUs = std::chrono::microseconds(kKeyAgeingInter
 constexpr std::uint64_t kServedGapUsMax = kKeyAgeingUs * 3 / 2;
 
 Result<Uuid> key_in_answer(Bytes record) {
-  return head_of_answer(record).map([](const AnswerHead& head) { return head.client; });
+  return head_of_answer(record).transform([](const AnswerHead& head) { return head.client; });
 }
 
 bool lapses_at(std::uint64_t key_us, std::uint64_t wall_us) {

@@ -26,7 +26,7 @@ class UserCompletion {
       threw(txid);
     }
   }
-  void operator()(tl::unexpected<Error>&& refused) const {
+  void operator()(std::unexpected<Error>&& refused) const {
     try {
       done_(std::move(refused));
     } catch (...) {

@@ -93,7 +93,7 @@ kj::Promise<Result<Numbers>> state_of_journal(SimWorld& world, const std::string
   kj::Promise<Result<void>> starting = program->start_task();
   return starting
       .then([&rm = *program](Result<void>&& started) {
-        return started.map([&] { return numbers_in(rm); });
+        return started.transform([&] { return numbers_in(rm); });
       })
       .attach(kj::mv(program));
 }

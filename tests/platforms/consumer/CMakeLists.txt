@@ -13,10 +13,6 @@ if(NOT DEFINED CMAKE_PROJECT_NAME)
   add_executable(consumer_static main.cc)
   target_link_libraries(consumer_static PRIVATE varve::static)
 
-  add_executable(moved_result moved_result.cc)
-  target_compile_options(moved_result PRIVATE -O2)
-  target_link_libraries(moved_result PRIVATE varve::varve)
-
   add_executable(jobs jobs.cc)
   varve_embed_schema(jobs jobs.capnp)
   target_link_libraries(jobs PRIVATE varve::varve)
