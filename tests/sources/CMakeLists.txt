@@ -84,3 +84,7 @@ add_test(NAME sources.an_old_compiler_is_named_before_any_change
 
 add_test(NAME sources.each_mutant_is_listed_and_applies
   COMMAND ${PROJECT_SOURCE_DIR}/scripts/mutants --check)
+
+add_test(NAME sources.each_long_test_and_each_mutant_is_in_one_part
+  COMMAND ${here}/parts_take_everything ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR})
+add_test(NAME sources.parts_are_recorded_and_run_when_they_are_due COMMAND ${here}/parts_are_due)
