@@ -1,6 +1,6 @@
 varve_library(base
   SOURCES *.cc text/*.cc
-  LINKS PkgConfig::varve_capnp fmt::fmt PkgConfig::xxhash Threads::Threads)
+  LINKS PkgConfig::varve_capnp Boost::filesystem fmt::fmt PkgConfig::xxhash Threads::Threads)
 # At -O2 gcc leaves xxHash's inner loop as a call: 17 against 21 GB/s on the reference machine.
 set_source_files_properties(digest.cc wide_digest.cc PROPERTIES
   COMPILE_OPTIONS "$<$<NOT:$<CONFIG:Debug>>:-O3>" SKIP_PRECOMPILE_HEADERS ON)

@@ -41,7 +41,13 @@ if(CapnProto_FOUND AND NOT CapnProto_VERSION MATCHES "^(0\\.9|1)\\.")  # see bas
   string(APPEND problems "\n  Varve needs Cap'n Proto 0.9 or 1.x, and found ${CapnProto_VERSION}")
 endif()
 varve_need_package(fmt libfmt-dev 9)
-varve_need_package(Boost libboost-filesystem-dev 1.74 CONFIG COMPONENTS filesystem)
+if(VARVE_PORTABLE)  # see packaging/portable/build_boost
+  add_library(Boost::filesystem STATIC IMPORTED)
+  set_target_properties(Boost::filesystem PROPERTIES
+    IMPORTED_LOCATION ${VARVE_PORTABLE}/lib/libboost_filesystem.a)
+else()
+  varve_need_package(Boost libboost-filesystem-dev 1.74 CONFIG COMPONENTS filesystem)
+endif()
 varve_need_package(OpenSSL libssl-dev 3)
 varve_need_package(Threads libc6-dev)
 varve_need_package(PkgConfig pkg-config)

@@ -30,13 +30,14 @@ foreach(library varve_shared varve_static)
   target_link_libraries(${library} PUBLIC PkgConfig::varve_capnp)
   set_target_properties(${library} PROPERTIES OUTPUT_NAME varve LINKER_LANGUAGE CXX)
 endforeach()
-set(hidden_libraries fmt::fmt PkgConfig::varve_kj_http PkgConfig::xxhash PkgConfig::zstd
-                     OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+set(hidden_libraries Boost::filesystem fmt::fmt PkgConfig::varve_kj_http PkgConfig::xxhash
+                     PkgConfig::zstd OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 target_link_libraries(varve_static PRIVATE ${hidden_libraries})
 # Not PRIVATE in the same way: CMake would ask each user for these packages.
 target_link_libraries(varve_shared PRIVATE
-  $<TARGET_LINKER_FILE:fmt::fmt> ${varve_kj_http_LINK_LIBRARIES} ${xxhash_LINK_LIBRARIES}
-  ${zstd_LINK_LIBRARIES} ${OPENSSL_SSL_LIBRARY} ${OPENSSL_CRYPTO_LIBRARY})
+  $<TARGET_LINKER_FILE:Boost::filesystem> $<TARGET_LINKER_FILE:fmt::fmt>
+  ${varve_kj_http_LINK_LIBRARIES} ${xxhash_LINK_LIBRARIES} ${zstd_LINK_LIBRARIES}
+  ${OPENSSL_SSL_LIBRARY} ${OPENSSL_CRYPTO_LIBRARY})
 target_link_options(varve_shared PRIVATE LINKER:--version-script=${exports})
 if(NOT VARVE_SANITIZE)  # the sanitizers' own functions are in the program
   target_link_options(varve_shared PRIVATE LINKER:--no-undefined)

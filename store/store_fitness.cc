@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "store/mount_flaws.h"
 #include "store/store_address.h"
@@ -33,7 +33,7 @@ Task<Result<void>> StoreFitness::open() {
 
 // A directory that is not made yet will have the mount of the nearest one above it.
 Task<Result<void>> StoreFitness::read_mount() {
-  std::filesystem::path path = address_.path;
+  Path path = address_.path;
   Result<kj::Own<Directory>> directory = co_await seams_.disk.open_directory(path.string());
   while (!directory && directory.error().code() == ErrorCode::kNotFound &&
          path.has_relative_path() && path != ".") {

@@ -9,6 +9,8 @@
 #include <fstream>
 #include <thread>
 
+#include "base/path.h"
+
 namespace varve {
 
 // Each line is "number:controllers:path". The line of version 2 names no controller.
@@ -20,9 +22,9 @@ std::vector<ControlGroup> control_groups(std::string_view controller, const std:
     std::ranges::replace(controllers, ':', ',');
     const bool is_version_1 = controllers.find("," + std::string(controller) + ",") != line.npos;
     if (!is_version_1 && !line.starts_with("0::/")) continue;
-    std::filesystem::path top = root + "/sys/fs/cgroup";
-    if (is_version_1) top /= controller;
-    for (std::filesystem::path group = line.substr(line.find('/') + 1);;
+    Path top = root + "/sys/fs/cgroup";
+    if (is_version_1) top /= std::string(controller);
+    for (Path group = line.substr(line.find('/') + 1);;
          group = group.parent_path()) {
       groups.push_back({top / group, is_version_1});
       if (!group.has_relative_path()) break;
@@ -38,10 +40,10 @@ unsigned cores_of_groups(const std::string& root) {
     std::int64_t quota = 0;
     std::int64_t period = 0;
     if (group.is_version_1) {
-      std::ifstream(group.directory / "cpu.cfs_quota_us") >> quota;
-      std::ifstream(group.directory / "cpu.cfs_period_us") >> period;
+      std::ifstream((group.directory / "cpu.cfs_quota_us").string()) >> quota;
+      std::ifstream((group.directory / "cpu.cfs_period_us").string()) >> period;
     } else {
-      std::ifstream(group.directory / "cpu.max") >> quota >> period;
+      std::ifstream((group.directory / "cpu.max").string()) >> quota >> period;
     }
     if (quota > 0 && period > 0) cores = std::clamp<std::int64_t>(quota / period, 1, cores);
   }

@@ -3,15 +3,16 @@
 // Threads: any.
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/path.h"
+
 namespace varve {
 
 struct ControlGroup {
-  std::filesystem::path directory;
+  Path directory;
   bool is_version_1 = false;
 };
 

@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/path.h"
 #include "base/real/control_groups.h"
 
 namespace varve {
@@ -25,16 +25,16 @@ std::uint64_t machine_memory_bytes() {
 }
 
 // The file may be missing, or may hold the word "max".
-std::uint64_t limit_in_file(const std::filesystem::path& path) {
-  std::ifstream file(path);
+std::uint64_t limit_in_file(const Path& path) {
+  std::ifstream file(path.string());
   std::uint64_t bytes = 0;
   return file >> bytes ? bytes : UINT64_MAX;
 }
 
 // Reads a file in which each line has a name and a number.
-std::optional<std::uint64_t> counter_in_file(const std::filesystem::path& path,
+std::optional<std::uint64_t> counter_in_file(const Path& path,
                                              std::string_view wanted) {
-  std::ifstream file(path);
+  std::ifstream file(path.string());
   std::string name;
   for (std::uint64_t count = 0; file >> name >> count;)
     if (name == wanted) return count;
@@ -43,7 +43,7 @@ std::optional<std::uint64_t> counter_in_file(const std::filesystem::path& path,
 
 // A container does not see the directories of its parents. Version 1 tells their limit in
 // memory.stat.
-GroupLimits limits_of_one_group(const std::filesystem::path& group, bool is_version_1) {
+GroupLimits limits_of_one_group(const Path& group, bool is_version_1) {
   if (!is_version_1)
     return {limit_in_file(group / "memory.max"), limit_in_file(group / "memory.high")};
   const auto of_parents = counter_in_file(group / "memory.stat", "hierarchical_memory_limit");

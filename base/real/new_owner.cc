@@ -10,11 +10,12 @@
 #include <unistd.h>
 
 #include <array>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string_view>
 #include <tuple>
+
+#include "base/path.h"
 
 namespace varve {
 namespace {
@@ -85,7 +86,7 @@ Result<void> inherit_owner(int created, int directory, const std::string& name) 
 
 Result<void> check_owner_is_known(const std::string& path) {
   if (::geteuid() != 0 || !may_open_files_of_others()) return {};
-  std::filesystem::path home = path;
+  Path home = path;
   struct stat facts {};
   while (::stat(home.c_str(), &facts) != 0 && home.has_relative_path()) home = home.parent_path();
   const bool is_of_group =

@@ -13,11 +13,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <filesystem>
-#include <system_error>
 
 #include "base/check.h"
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/real/eintr.h"
 #include "base/real/new_owner.h"
 #include "base/result.h"
@@ -102,11 +101,8 @@ bool has_shut_down(int fd) {
 
 }  // namespace
 
-PosixPlace::PosixPlace(const std::string& path) {
-  std::error_code error;
-  path_ = std::filesystem::absolute(path, error).string();
-  if (error) path_ = path;
-}
+PosixPlace::PosixPlace(const std::string& path)
+    : path_(absolute_path(path).value_or(path).string()) {}
 
 std::string PosixPlace::path_of(const OpenNames::Entry& entry) const {
   const std::string name = names_.name_of(entry);

@@ -6,14 +6,13 @@
 
 #include <algorithm>
 #include <cstring>
-#include <filesystem>
 #include <map>
-#include <system_error>
 #include <utility>
 
 #include "base/dial_turns.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
+#include "base/path.h"
 #include "base/patience.h"
 #include "base/real/descriptors.h"
 #include "base/result.h"
@@ -52,12 +51,6 @@ Result<TlsNetwork::Texts> read_texts(const TlsFiles& files) {
   ASSIGN_OR_RETURN(texts.key, read_pem(files.key));
   ASSIGN_OR_RETURN(texts.authorities, read_pem(files.authorities));
   return texts;
-}
-
-// A pipe can be read only once, and opening it again may wait for ever.
-bool is_pipe_or_device(const std::string& path) {
-  std::error_code ignored;
-  return std::filesystem::is_other(path, ignored);
 }
 
 std::int64_t whole_seconds(std::uint64_t wall_us) {

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <set>
 #include <string>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/seams.h"
 #include "base/task.h"
@@ -137,9 +137,10 @@ Task<Result<void>> check_finished(Disk& disk, std::string path) {
 
 // Only a format does this. For a start, a missing parent may be a volume that is not mounted.
 Task<Result<void>> create_parents(Disk& disk, std::string path) {
-  const std::string parent = std::filesystem::path(path).parent_path();
+  const std::string parent = Path(path).parent_path().string();
+  if (parent.empty()) co_return ok();
   const auto opened = co_await disk.open_directory(parent);
-  if (opened || opened.error().code() != ErrorCode::kNotFound || parent == path) co_return ok();
+  if (opened || opened.error().code() != ErrorCode::kNotFound) co_return ok();
   CO_TRY(co_await create_parents(disk, parent));
   CO_TRY(co_await disk.create_directory(parent));
   co_return ok();
@@ -212,7 +213,7 @@ Task<Result<OpenedJournal>> DirectoryKind::open_any(Seams seams, JournalUrl url,
 Task<Result<FoundFiles>> DirectoryKind::find_images(Seams seams, JournalUrl url) const {
   auto inside = co_await find_image_files(seams.disk, url.path);
   if (inside || inside.error().code() != ErrorCode::kNotFound) co_return kj::mv(inside);
-  const std::string parent = std::filesystem::path(images_beside(url.path)).parent_path();
+  const std::string parent = Path(images_beside(url.path)).parent_path().string();
   co_return co_await find_image_files(seams.disk, parent);
 }
 

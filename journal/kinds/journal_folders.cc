@@ -1,8 +1,8 @@
 #include "journal/kinds/journal_folders.h"
 
 #include <algorithm>
-#include <filesystem>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "editlog/format/directory_survey.h"
 #include "journal/shared/shared_epochs.h"
@@ -28,15 +28,14 @@ bool is_store_directory(const std::vector<std::string>& names) {
 }
 
 std::string images_beside(std::string journal) {
-  if (!journal.starts_with('/'))
-    return (std::filesystem::path(journal) / "../images").lexically_normal();
+  if (!journal.starts_with('/')) return normal_path(Path(journal) / "../images").string();
   while (journal.ends_with('/')) journal.pop_back();
   return journal.substr(0, journal.rfind('/')) + "/images";
 }
 
 Task<std::string> find_images_beside(Disk& disk, std::string journal) {
   const std::string usual = images_beside(std::move(journal));
-  const std::string earlier = std::filesystem::path(usual).replace_filename(kEarlierImagesFolder);
+  const std::string earlier = (Path(usual).parent_path() / kEarlierImagesFolder).string();
   const auto opened = co_await disk.open_directory(earlier);
   co_return opened ? earlier : usual;
 }

@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
-
+#include "base/path.h"
 #include "base/result.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -61,12 +60,11 @@ Task<Result<FoundFiles>> find_images(Seams seams, std::string place) {
 
 Result<JournalUrl> typed_journal(const std::string& text) {
   if (text.find("://") != std::string::npos || text.empty()) return parse_journal_url(text);
-  std::error_code failed;
-  const std::filesystem::path path = std::filesystem::absolute(text, failed).lexically_normal();
-  if (failed)
+  const Result<Path> path = absolute_path(text);
+  if (!path)
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is not a path: {}", text, failed.message()));
-  return parse_journal_url("file://" + path.string());
+                fmt::format("\"{}\" is not a path: {}", text, path.error().text()));
+  return parse_journal_url("file://" + normal_path(*path).string());
 }
 
 Task<Result<JournalUrl>> typed_copy(Disk& disk, std::string text) {

@@ -1,8 +1,8 @@
 #include "journal/open/own_node.h"
 
 #include <chrono>
-#include <filesystem>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_pace.h"
@@ -20,9 +20,9 @@ constexpr std::uint32_t kLoadLink = 0;
 
 void share_with_own_node(Seams seams, HostImages& images, const Journal& journal,
                          OwnNodeOptions options) {
-  const std::filesystem::path own = options.directory;
+  const Path own = options.directory;
   if (own.filename() != kImagesOfService) return;
-  std::string folder = own.parent_path() / options.journal / "images";
+  std::string folder = (own.parent_path() / options.journal / "images").string();
   images.set_neighbour(std::move(folder), kj::heap<OwnNode>(seams, journal, std::move(options)));
 }
 

@@ -3,11 +3,10 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <optional>
 #include <utility>
 
-#include "base/os_error.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/utf8.h"
 #include "journal/kinds/replica_survey.h"
@@ -56,10 +55,9 @@ Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
 Result<ClientOptions> ClientOptions::read(const std::string& profile) {
   // The path is made absolute because the certificates are reloaded later, when the process may
   // have changed its working directory.
-  std::error_code failed;
-  const std::filesystem::path path = std::filesystem::absolute(profile, failed);
-  if (failed) return fail(os_error(failed.value(), "finding the profile " + escaped(profile)));
-  ASSIGN_OR_RETURN(Profile found, read_profile(path));
+  const Result<Path> path = absolute_path(profile);
+  if (!path) return fail(path.error().within("finding the profile " + escaped(profile)));
+  ASSIGN_OR_RETURN(Profile found, read_profile(path->string()));
   ClientOptions options;
   options.journal = std::move(found.journal);
   options.tls = std::move(found.tls);

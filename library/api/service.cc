@@ -10,15 +10,14 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <filesystem>
 #include <future>
 #include <mutex>
-#include <system_error>
 #include <thread>
 #include <tuple>
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/path.h"
 #include "base/real/descriptors.h"
 #include "base/real/host_name.h"
 #include "base/real/peer_user.h"
@@ -358,7 +357,7 @@ class WholeService final : public Service {
                             const std::stop_token& cancel) {
     // Without a node, nothing else creates the directory `dir` of the configuration. An error is
     // ignored here, because the replica reports it when it opens the images.
-    const std::filesystem::path images = options_.engine.image_directory;
+    const Path images = options_.engine.image_directory;
     if (!node_ && images.filename() == kImagesOfService)
       ::mkdir(images.parent_path().c_str(), 0700);
     ServiceHooks host{.has_node = node_ != nullptr, .leads_alone = leads_alone};
@@ -374,9 +373,8 @@ class WholeService final : public Service {
 
   bool has_node_without_copy() const {
     const Result<JournalUrl> url = parse_journal_url(options_.engine.journal);
-    std::error_code unknown;
     return options_.node && url && kind_of(*url).traits().has_nodes &&
-           !std::filesystem::exists(options_.node->directory + "/" + url->name, unknown);
+           !path_exists(options_.node->directory + "/" + url->name);
   }
 
   void announce() const {

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <set>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/log_output.h"
 #include "base/text/printable.h"
@@ -28,8 +28,7 @@ std::uint64_t microseconds_since_1970() {
 // Makes a path absolute. The files are read again later, when the process may have changed its
 // working directory.
 std::string whole_path(const std::string& path) {
-  std::error_code unknown;
-  return path.empty() ? path : std::filesystem::absolute(path, unknown).string();
+  return path.empty() ? path : absolute_path(path).value_or(path).string();
 }
 
 // Fills in the options whose defaults in a file depend on other keys, or on the kind of journal.
@@ -41,7 +40,7 @@ void derive_options(AllOptions& config, const std::vector<Setting>& settings,
     *path = whole_path(*path);
   config.node.tls = engine.tls;
   if (engine.image_directory.empty() && !config.node.directory.empty())
-    engine.image_directory = std::filesystem::path(config.node.directory) / kImagesOfService;
+    engine.image_directory = (Path(config.node.directory) / kImagesOfService).string();
 
   const auto is_set = [&](const char* key) { return setting_of(settings, key) != nullptr; };
   if (!journal.has_nodes && !is_set("replica.http") && is_set("http"))

@@ -1,14 +1,12 @@
 #include "library/config/file_watch.h"
 
-#include <filesystem>
-
+#include "base/path.h"
 #include "library/config/config_file.h"
 
 namespace varve {
 
 bool FileWatch::can_be_read_again() const {
-  std::error_code unknown;
-  return !path_.empty() && !std::filesystem::is_other(path_, unknown);
+  return !path_.empty() && !is_pipe_or_device(path_);
 }
 
 bool FileWatch::changed() {

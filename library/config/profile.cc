@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <map>
 #include <vector>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/nearest_word.h"
 #include "base/text/printable.h"
@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kProfileBytesMax = 64U << 10;
 
 // The text of an error begins with the line's number.
-Result<Profile> parse_profile(const std::string& text, const std::filesystem::path& folder) {
+Result<Profile> parse_profile(const std::string& text, const Path& folder) {
   ASSIGN_OR_RETURN(const std::vector<TomlEntry> entries, parse_toml(text, {"tls"}));
   Profile profile;
   const std::map<std::string, std::string*> fields{{"journal", &profile.journal},
@@ -40,7 +40,7 @@ Result<Profile> parse_profile(const std::string& text, const std::filesystem::pa
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("{}: {}: expected a text in quotes, which is not empty", entry.line,
                               entry.name));
-    *field->second = entry.name == "journal" ? *value : (folder / *value).string();
+    *field->second = entry.name == "journal" ? *value : resolved(folder, *value).string();
   }
   return profile;
 }
@@ -53,7 +53,7 @@ Result<Profile> read_profile(const std::string& path) {
   if (!text && text.error().code() == ErrorCode::kTooLarge)
     return fail(ErrorCode::kInvalidArgument, subject + ": it has more than 64 KiB");
   if (!text) return fail(ErrorCode::kIo, subject + ": " + text.error().text());
-  Result<Profile> profile = parse_profile(*text, std::filesystem::path(path).parent_path());
+  Result<Profile> profile = parse_profile(*text, Path(path).parent_path());
   if (!profile) return fail(profile.error().code(), subject + ":" + profile.error().text());
   return profile;
 }

@@ -1,12 +1,11 @@
 #include "library/replica/host_meter.h"
 
 #include <cstdint>
-#include <filesystem>
 #include <memory>
-#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "base/path.h"
 #include "base/real/memory_facts.h"
 #include "base/real/thread_pool.h"
 #include "journal/kinds/journal_kind.h"
@@ -22,8 +21,8 @@ wire::ReplicaHealth measure_host(const std::vector<wire::ReplicaDisk>& disks) {
   wire::ReplicaHealth health{.memory_bytes = memory.used_bytes,
                              .memory_limit_bytes = memory.limit_bytes};
   for (wire::ReplicaDisk disk : disks) {
-    std::error_code failed;
-    const std::filesystem::space_info space = std::filesystem::space(disk.path, failed);
+    PathError failed;
+    const boost::filesystem::space_info space = boost::filesystem::space(disk.path, failed);
     if (failed || space.capacity == 0) continue;  // a file system without a limit tells 0
     disk.free_bytes = space.available;
     disk.total_bytes = space.capacity;

@@ -2,20 +2,20 @@
 
 #include <fmt/format.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <map>
 #include <mutex>
 #include <sstream>
 #include <string>
 #include <string_view>
-#include <system_error>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
 #include "journal/open/used_journal.h"
@@ -34,19 +34,19 @@ class MemoryDirectory {
  public:
   MemoryDirectory() : path_(fmt::format("{}/{}{}", kMemory, kPrefix, ::getpid())) {
     remove_those_of_dead_processes();
-    std::filesystem::remove_all(path_, ignored_);  // of a process that had the same number
-    std::filesystem::create_directory(path_, error_);
+    remove_if_own(path_);  // of a process that had the same number
+    boost::filesystem::create_directory(path_, error_);
   }
   // A forked child that ends must leave its parent's journals alone.
   ~MemoryDirectory() {
-    if (::getpid() == owner_) std::filesystem::remove_all(path_, ignored_);
+    if (::getpid() == owner_) remove_if_own(path_);
   }
   MemoryDirectory(const MemoryDirectory&) = delete;
 
   Result<std::string> make(const std::string& name) {
-    std::error_code error = error_;
+    PathError error = error_;
     const std::string path = path_ + "/" + name;
-    if (!error) std::filesystem::create_directory(path, error);
+    if (!error) boost::filesystem::create_directory(path, error);
     if (error)
       return fail(ErrorCode::kIo,
                   fmt::format("making {} for a journal in memory: {}", path, error.message()));
@@ -54,21 +54,28 @@ class MemoryDirectory {
   }
 
  private:
+  // Another user could put a link into a directory of theirs while Boost removes that directory.
+  // Boost would then follow the link with this user's permissions.
+  static void remove_if_own(const Path& path) {
+    struct stat facts {};
+    PathError ignored;
+    if (::lstat(path.c_str(), &facts) == 0 && facts.st_uid == ::geteuid())
+      boost::filesystem::remove_all(path, ignored);
+  }
+
   static void remove_those_of_dead_processes() {
-    std::error_code ignored;
-    for (const auto& entry : std::filesystem::directory_iterator(kMemory, ignored)) {
-      const std::string name = entry.path().filename();
+    PathError ignored;
+    for (const auto& entry : boost::filesystem::directory_iterator(kMemory, ignored)) {
+      const std::string name = entry.path().filename().string();
       if (!name.starts_with(kPrefix)) continue;
       const int process = std::atoi(name.c_str() + kPrefix.size());
-      if (process > 0 && ::kill(process, 0) != 0 && errno == ESRCH)
-        std::filesystem::remove_all(entry.path(), ignored);
+      if (process > 0 && ::kill(process, 0) != 0 && errno == ESRCH) remove_if_own(entry.path());
     }
   }
 
   const pid_t owner_ = ::getpid();
   const std::string path_;
-  std::error_code error_;
-  std::error_code ignored_;
+  PathError error_;
 };
 
 // A journal in memory ends with its process, so an image directory need not keep to it.
@@ -77,9 +84,9 @@ void forget_journal_in_memory(const std::string& images) {
   std::ostringstream text;
   text << std::ifstream(path).rdbuf();
   const Result<UsedJournal> used = decode_used_journal(text.str(), path);
-  std::error_code ignored;
+  PathError ignored;
   if (used && used->address.starts_with(fmt::format("file://{}/{}", kMemory, kPrefix)))
-    std::filesystem::remove(path, ignored);
+    boost::filesystem::remove(path, ignored);
 }
 
 }  // namespace

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/deadline.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "editlog/format/control.h"
 #include "fsimage/image_directory.h"
@@ -128,7 +128,7 @@ Task<void> StateRescue::see_to_last_image(bool is_trusted) {
 
 Task<Result<void>> StateRescue::see_to_image_from(TxId least, bool is_trusted) {
   if (directory_.empty()) co_return ok();
-  const std::string images = std::filesystem::path(directory_).parent_path();
+  const std::string images = Path(directory_).parent_path().string();
   const Turns::Turn turn = co_await saving_.take();
   const bool has_image = co_await has_image_from(seams_, images, point_, least);
   if (has_image) co_return ok();

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text_parts.h"
 #include "base/whole_file.h"
@@ -104,7 +105,7 @@ HadoopSettings HadoopSettings::read(const std::string& folder) {
 
 // --- Files ---
 
-Result<bool> HadoopSettings::read_file(const std::filesystem::path& path, int depth) {
+Result<bool> HadoopSettings::read_file(const Path& path, int depth) {
   const std::string file = path.string();
   const Result<std::string> text = read_whole_file(file, kConfBytesMax);
   if (!text && text.error().code() == ErrorCode::kNotFound) return false;
@@ -148,7 +149,7 @@ Result<void> HadoopSettings::include(const XmlElement& element, const std::strin
   if (depth == kIncludeDepthMax)
     return not_understood(file, element, "the includes form a cycle, or are nested too deeply");
   // Hadoop looks in the top folder, also for an include of an included file.
-  ASSIGN_OR_RETURN(const bool is_found, read_file(folder_ / path, depth + 1));
+  ASSIGN_OR_RETURN(const bool is_found, read_file(resolved(folder_, path), depth + 1));
   // Hadoop would read the inner file too, which the author cannot have meant.
   if (is_found && has_inside(element, "include"))
     return not_understood(file, element, "a fallback that is not needed has an include");

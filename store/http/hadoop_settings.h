@@ -5,7 +5,6 @@
 // Errors: kInvalidArgument. The text names the file, the line, and the part that Varve cannot read.
 #pragma once
 
-#include <filesystem>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/path.h"
 #include "store/http/xml_texts.h"
 #include "varve/error.h"
 
@@ -42,13 +42,13 @@ class HadoopSettings {
   };
 
   // False: the file does not exist.
-  Result<bool> read_file(const std::filesystem::path& path, int depth);
+  Result<bool> read_file(const Path& path, int depth);
   Result<void> take(const XmlElement& element, const std::string& file, int depth);
   Result<void> include(const XmlElement& element, const std::string& file, int depth);
   void set(const std::string& key, Setting setting);
   std::optional<std::string> variable(const std::string& name) const;
 
-  std::filesystem::path folder_;
+  Path folder_;
   std::map<std::string, Setting> settings_;
   std::set<std::string> final_;
   std::optional<Error> unread_file_;

@@ -24,6 +24,7 @@ varve_test(base
     new_owner_test.cc usable_resources_test.cc
     memory_facts_test.cc
     paged_bytes_test.cc
+    path_test.cc
     patience_test.cc
     peer_user_test.cc
     real_disk_test.cc

@@ -2,13 +2,13 @@
 
 #include <cstdint>
 #include <cstdlib>
-#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -216,22 +216,20 @@ Task<void> skip_as_asked(JournalConsole& console, const HaOptions& asked) {
       std::getline(std::cin, typed);
       return typed;
     };
-  std::error_code failed;
   std::string scratch;
   if (!options.images.empty()) {
-    options.images = std::filesystem::absolute(options.images, failed);
+    options.images = absolute_path(options.images).value_or(options.images).string();
   } else if (kind_of(asked.journal).traits().own_directory) {
     options.images = images_beside(asked.journal.path);
   } else {
-    scratch = std::filesystem::temp_directory_path(failed) / "varve-skip-XXXXXX";
-    if (failed || ::mkdtemp(scratch.data()) == nullptr)
-      co_return console.problem(
-          "cannot make a temporary directory: set TMPDIR to another directory");
-    options.images = scratch;
+    const Result<std::string> made = make_temporary_directory("varve-skip");
+    if (!made) co_return console.problem(made.error());
+    options.images = scratch = *made;
   }
   const Result<void> done = co_await ha_skip(console, asked.journal, std::move(options));
   if (!done) console.problem(done.error());
-  if (!scratch.empty()) std::filesystem::remove_all(scratch, failed);
+  PathError ignored;
+  if (!scratch.empty()) boost::filesystem::remove_all(scratch, ignored);
 }
 
 // It needs no replicas, so it takes each kind of journal.

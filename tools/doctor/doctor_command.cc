@@ -17,7 +17,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <span>
@@ -26,6 +25,7 @@
 
 #include "base/host_port.h"
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/real/posix_directory.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
@@ -162,13 +162,13 @@ std::uint64_t bytes_for_a_log(const AllOptions& config) {
 // File system, mount options, space and sync time.
 void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diagnosis& diagnosis) {
   const std::string& subject = directory.path;
-  std::error_code failed;
-  std::filesystem::path path = std::filesystem::absolute(subject, failed);
-  while (!failed && !std::filesystem::exists(path, failed)) path = path.parent_path();
-  if (!failed) path = std::filesystem::canonical(path, failed);
-  if (!failed && !std::filesystem::is_directory(path, failed))
-    failed = std::make_error_code(std::errc::not_a_directory);
-  const std::uint64_t free_bytes = failed ? 0 : std::filesystem::space(path, failed).available;
+  PathError failed;
+  Path nearest = resolved(".", subject);
+  while (path_is_missing(nearest) && nearest.has_parent_path()) nearest = nearest.parent_path();
+  const std::string path = real_path(nearest).value_or(nearest).string();
+  if (!boost::filesystem::is_directory(path, failed) && !failed)
+    failed = make_error_code(boost::system::errc::not_a_directory);
+  const std::uint64_t free_bytes = failed ? 0 : boost::filesystem::space(path, failed).available;
   if (failed)
     return diagnosis.problem("directory", subject, failed.message(),
                              "name a directory, and run this as the user of the node");
@@ -185,7 +185,7 @@ void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diag
                       fmt::format("a write has not ended after {} s", kSyncProbeTimeout.count()),
                       "the disk hangs: see the kernel's log, and whether the mount is frozen");
   else
-    diagnosis.problem("sync", subject, times.error().within(path.string()).text(),
+    diagnosis.problem("sync", subject, times.error().within(path).text(),
                       "run this as the user of the node, who must be able to write there");
 }
 
@@ -324,14 +324,13 @@ Task<void> examine_and_print(JournalConsole& console, const DoctorCall& call) {
 }
 
 int run_doctor(DoctorCall call) {
-  std::error_code unknown;
   if (!call.common.journal.empty()) {
     const Result<JournalUrl> journal = typed_journal(call.common.journal);
     if (!journal) return complain_of_usage(journal.error().text());
     call.journal = *journal;
   } else if (call.config.empty() && call.directory.empty()) {
     // One that this user may not even look for is named, so that the check says why.
-    call.lacks_config = !std::filesystem::exists(kInstalledConfig, unknown) && !unknown;
+    call.lacks_config = path_is_missing(kInstalledConfig);
     if (!call.lacks_config)
       call.config = kInstalledConfig;
     else if (::access(".", W_OK | X_OK) == 0)  // where it may not write, no journal is meant to be

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
 #include "journal/kinds/journal_folders.h"
@@ -30,7 +30,7 @@ Task<Result<void>> KeptHistory::list_images() {
   auto found = co_await find_images(viewer_.seams(), path);
   if (!found && !named && !is_address(path)) {
     // The path may name the journal's own directory. Only images of this log will be used.
-    const std::string home = std::filesystem::path(path).lexically_normal();
+    const std::string home = normal_path(path).string();
     const std::string beside = co_await find_images_beside(viewer_.seams().disk, home);
     auto found_beside = co_await find_images(viewer_.seams(), beside);
     if (found_beside) found = kj::mv(found_beside);

@@ -7,11 +7,11 @@
 #include <atomic>
 #include <chrono>
 #include <csignal>
-#include <filesystem>
 #include <optional>
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/path.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/text/log_output.h"
@@ -173,9 +173,9 @@ CertificateUse use_of_certificate(const AllOptions& config) {
 }
 
 Result<std::vector<std::string>> check_files(const AllOptions& config) {
-  std::error_code unknown;
-  const auto found = std::filesystem::status(config.node.directory, unknown);
-  if (std::filesystem::exists(found) && !std::filesystem::is_directory(found))
+  PathError unknown;
+  const auto found = boost::filesystem::status(config.node.directory, unknown);
+  if (boost::filesystem::exists(found) && !boost::filesystem::is_directory(found))
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("dir {} is not a directory", config.node.directory));
   TRY(check_ports_differ({{"http", config.node.http},

@@ -5,10 +5,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <iostream>
 
+#include "base/path.h"
 #include "base/real/host_name.h"
 #include "base/result.h"
 #include "base/text/wall_time.h"
@@ -224,16 +224,13 @@ void add_backup(CLI::App& app, Command& chosen) {
 
 Task<Result<void>> restore_with_scratch(JournalConsole& console, RestoreOptions options) {
   std::string scratch;
-  std::error_code failed;
   options.scratch = [&]() -> Result<std::string> {
-    std::string path = std::filesystem::temp_directory_path(failed) / "varve-restore-XXXXXX";
-    if (failed || ::mkdtemp(path.data()) == nullptr)
-      return fail(ErrorCode::kIo,
-                  "cannot make a temporary directory: set TMPDIR to another directory");
-    return scratch = path;
+    ASSIGN_OR_RETURN(scratch, make_temporary_directory("varve-restore"));
+    return scratch;
   };
   const Result<void> done = co_await restore_journal(console, options);
-  if (!scratch.empty()) std::filesystem::remove_all(scratch, failed);
+  PathError ignored;
+  if (!scratch.empty()) boost::filesystem::remove_all(scratch, ignored);
   if (done) print_steps_after_restore(console, options.place, options.images);
   co_return done;
 }

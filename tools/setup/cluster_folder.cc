@@ -7,10 +7,10 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <system_error>
 #include <utility>
 
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/output.h"
 #include "base/text/utf8.h"
@@ -24,10 +24,6 @@ namespace {
 constexpr char kIssuedFile[] = "issued.pem";
 constexpr char kBalancerFile[] = ".balancer";  // no host or client can have this name
 
-std::filesystem::path without_last_slash(const std::filesystem::path& path) {
-  return path.has_filename() ? path : path.parent_path();
-}
-
 }  // namespace
 
 std::string only_certificates(const std::string& authorities) {
@@ -37,18 +33,13 @@ std::string only_certificates(const std::string& authorities) {
   return text;
 }
 
-bool is_there(const std::filesystem::path& path) {
-  std::error_code unknown;
-  return std::filesystem::exists(path, unknown);
-}
-
-Result<AllOptions> read_host_config(const std::filesystem::path& path) {
-  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_config_file(path));
+Result<AllOptions> read_host_config(const Path& path) {
+  ASSIGN_OR_RETURN(const std::vector<Setting> settings, read_config_file(path.string()));
   return config_of(settings);
 }
 
 ClusterFolder::ClusterFolder(const ClusterOrder& wanted)
-    : order(wanted), home(without_last_slash(Path(wanted.directory).lexically_normal())) {}
+    : order(wanted), home(normal_path(wanted.directory)) {}
 
 // Two commands at once would undo each other's changes. Some file systems have no such lock.
 void ClusterFolder::lock() {
@@ -62,7 +53,7 @@ void ClusterFolder::lock() {
 
 Result<void> ClusterFolder::create() {
   lock();
-  if (!is_there(home) || is_unfinished_folder(home)) {
+  if (!path_exists(home) || is_unfinished_folder(home)) {
     TRY(drafts.folder(home, 1));
     if (locked.get() < 0) lock();
     return ok();
@@ -74,8 +65,7 @@ Result<void> ClusterFolder::create() {
 }
 
 Result<void> ClusterFolder::open() {
-  std::error_code failed;
-  if (!std::filesystem::exists(home / kAuthorityKeyFile, failed) && !failed)
+  if (path_is_missing(home / kAuthorityKeyFile))
     return fail(ErrorCode::kNotFound,
                 fmt::format("{} has no authority.key; name the directory of `varve cluster "
                             "init` with --dir",
@@ -87,24 +77,25 @@ Result<void> ClusterFolder::open() {
   ASSIGN_OR_RETURN(authority.key, contents_of(home / kAuthorityKeyFile));
   ASSIGN_OR_RETURN(authority.certificate, contents_of(home / kAuthoritiesFile));
   verifier = Verifier(authority.certificate);
-  ASSIGN_OR_RETURN(const Profile profile, read_profile(home / kProfileFile));
+  ASSIGN_OR_RETURN(const Profile profile, read_profile((home / kProfileFile).string()));
   done.journal = profile.journal;
-  if (is_there(home / kBalancerFile)) {
+  if (path_exists(home / kBalancerFile)) {
     ASSIGN_OR_RETURN(balancer, contents_of(home / kBalancerFile));
   }
-  if (is_there(home / kIssuedFile)) {  // a folder of 0.3.0 has none
+  if (path_exists(home / kIssuedFile)) {  // a folder of 0.3.0 has none
     ASSIGN_OR_RETURN(const std::string text, contents_of(home / kIssuedFile));
     for (IssuedCertificate& one : read_certificates(text)) note_issued(std::move(one));
   }
-  for (const auto& entry : std::filesystem::directory_iterator(home, failed)) {
-    const std::string name = entry.path().filename();
+  PathError failed;
+  for (const auto& entry : boost::filesystem::directory_iterator(home, failed)) {
+    const std::string name = entry.path().filename().string();
     if (is_unfinished_folder(entry.path())) continue;
-    if (is_there(entry.path() / kRemovedFile)) {
+    if (path_exists(entry.path() / kRemovedFile)) {
       removed.insert(name);
-    } else if (is_there(entry.path() / kConfigFile)) {
+    } else if (path_exists(entry.path() / kConfigFile)) {
       ASSIGN_OR_RETURN(const HostPort host, read_host(name));
       hosts.push_back(host);
-    } else if (is_there(entry.path() / "client.key")) {
+    } else if (path_exists(entry.path() / "client.key")) {
       clients.insert(name);
     }
   }
@@ -164,11 +155,11 @@ Result<HostPort> ClusterFolder::read_host(const std::string& name) const {
   return HostPort{name, parse_host_port(config.node.listen).value_or(HostPort{}).port};
 }
 
-ClusterFolder::Path ClusterFolder::folder_of(const std::string& name) const {
+Path ClusterFolder::folder_of(const std::string& name) const {
   return name == kOperatorName ? home : home / name;
 }
 
-ClusterFolder::Path ClusterFolder::file_of(const std::string& name,
+Path ClusterFolder::file_of(const std::string& name,
                                            const std::string& suffix) const {
   if (name == kOperatorName) return home / (name + suffix);
   return home / name / ((is_host(name) ? "node" : "client") + suffix);

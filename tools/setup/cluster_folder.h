@@ -23,7 +23,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <filesystem>
 #include <functional>
 #include <map>
 #include <set>
@@ -31,6 +30,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/path.h"
 #include "tools/setup/authority.h"
 #include "tools/setup/drafts.h"
 #include "tools/setup/host_config.h"
@@ -77,19 +77,16 @@ struct ClusterFiles {
   bool has_new_keys = false;   // of `hosts` and `clients`
   bool revokes_later = false;  // the keys of the removed hosts are still needed
   std::vector<std::string> written;
-  std::vector<std::filesystem::path> replaced;  // those of them that may have copies elsewhere
+  std::vector<Path> replaced;  // those of them that may have copies elsewhere
   std::int64_t end_s = 0;                       // of the new certificates; 0: there are none
   std::vector<std::string> warnings;
 };
 
 std::string only_certificates(const std::string& authorities);
-bool is_there(const std::filesystem::path& path);
-Result<AllOptions> read_host_config(const std::filesystem::path& path);
+Result<AllOptions> read_host_config(const Path& path);
 
 class ClusterFolder {
  public:
-  using Path = std::filesystem::path;
-
   // The order outlives it.
   explicit ClusterFolder(const ClusterOrder& wanted);
 

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <set>
-#include <system_error>
 #include <utility>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "base/tls/certificates.h"
 #include "tools/setup/revocation_list.h"
@@ -20,13 +19,14 @@ namespace {
 constexpr std::size_t kAuthoritiesBytesMax = 63U << 20;
 
 // The texts of a file and of its kept copies, such as node.pem.1. They lie where a link leads.
-Result<std::vector<std::string>> versions_of_file(const std::filesystem::path& path) {
-  std::error_code missing;
-  const std::filesystem::path file = std::filesystem::weakly_canonical(path, missing);
+Result<std::vector<std::string>> versions_of_file(const Path& path) {
+  PathError missing;
+  const Path file = boost::filesystem::weakly_canonical(path, missing);
   std::vector<std::string> texts;
-  for (const auto& entry : std::filesystem::directory_iterator(file.parent_path(), missing)) {
-    const std::string name = entry.path().filename();
-    if (!name.starts_with(file.filename().string()) || !entry.is_regular_file(missing)) continue;
+  for (const auto& entry : boost::filesystem::directory_iterator(file.parent_path(), missing)) {
+    const std::string name = entry.path().filename().string();
+    if (!name.starts_with(file.filename().string())) continue;
+    if (!boost::filesystem::is_regular_file(entry.path(), missing)) continue;
     ASSIGN_OR_RETURN(const std::string text, contents_of(entry.path()));
     texts.push_back(text);
   }
@@ -142,7 +142,7 @@ Result<std::vector<IssuedCertificate>> certificates_of(const ClusterFolder& fold
   const auto [first, end] = folder.issued_by_name.equal_range(name);
   for (auto one = first; one != end; ++one) all.push_back(folder.issued[one->second]);
   // file_of() takes a removed host for a client.
-  const std::filesystem::path newest = is_there(folder.home / name / kConfigFile)
+  const Path newest = path_exists(folder.home / name / kConfigFile)
                                            ? folder.home / name / "node.pem"
                                            : folder.file_of(name, ".pem");
   ASSIGN_OR_RETURN(const std::vector<std::string> files, versions_of_file(newest));
@@ -210,7 +210,7 @@ Result<ClusterFiles> revoke_keys(const ClusterOrder& order) {
   // The other commands pass over the folder of a client that has lost its key.
   for (const std::string& typed : order.hosts) {
     const std::string name = plain_host_name(typed);
-    if (typed_names({typed}) && is_there(folder.home / name / kProfileFile) &&
+    if (typed_names({typed}) && path_exists(folder.home / name / kProfileFile) &&
         !folder.removed.contains(name))
       folder.clients.insert(name);
   }

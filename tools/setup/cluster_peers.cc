@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/election/arbiter.h"
@@ -35,16 +35,16 @@ void warn_of_even_count(ClusterFolder& folder) {
 
 Result<void> spread_change(ClusterFolder& folder) {
   for (const HostPort& host : folder.done.others) {
-    const std::filesystem::path path = folder.home / host.host / kConfigFile;
+    const Path path = folder.home / host.host / kConfigFile;
     TRY(folder.edit_file(path, [&](const std::string& text) {
-      return changed_config_text(text, path, folder.done.change);
+      return changed_config_text(text, path.string(), folder.done.change);
     }));
   }
   std::map<std::string, std::string> addresses;  // by the old address; most are equal
   for (const std::string& name : folder.all_names()) {
     if (folder.is_host(name) || folder.order.domain) continue;
-    const std::filesystem::path path = folder.folder_of(name) / kProfileFile;
-    ASSIGN_OR_RETURN(const Profile profile, read_profile(path));
+    const Path path = folder.folder_of(name) / kProfileFile;
+    ASSIGN_OR_RETURN(const Profile profile, read_profile(path.string()));
     std::string& address = addresses[profile.journal];
     if (address.empty()) address = changed_address(profile.journal, folder.done.change);
     if (address == profile.journal) continue;
@@ -76,7 +76,7 @@ Result<void> revoke_keys_of_former_hosts(ClusterFolder& folder) {
   for (const HostPort& host : folder.done.change.hosts) {
     ASSIGN_OR_RETURN(const auto old, certificates_of(folder, host.host));
     const bool has_left =
-        !is_there(folder.home / host.host) &&
+        !path_exists(folder.home / host.host) &&
         changed_address(folder.done.journal, {.removed = {host.host}}) == folder.done.journal;
     if (has_left && accepts_any(folder, old)) former.push_back(host.host);
   }
@@ -104,15 +104,15 @@ Result<void> write_client(ClusterFolder& folder, const std::string& name) {
 
 // As `journalnode --check` on that host.
 Result<void> check_host(ClusterFolder& folder, const HostPort& host,
-                        const std::filesystem::path& place) {
+                        const Path& place) {
   ASSIGN_OR_RETURN(Invocation node,
-                   read_command_line({"--config", place / kConfigFile}, "", /*environment=*/{}));
+                   read_command_line({"--config", (place / kConfigFile).string()}, "", /*environment=*/{}));
   if (!host.is_loopback()) {
-    node.config.node.directory = place;
+    node.config.node.directory = place.string();
     node.config.node.listen = fmt::format("{}:{}", host.host, host.port);
     for (std::string* file : {&node.config.node.tls.certificate, &node.config.node.tls.key,
                               &node.config.node.tls.authorities})
-      *file = place / std::filesystem::path(*file).filename();
+      *file = (place / Path(*file).filename()).string();
   }
   ASSIGN_OR_RETURN(const std::vector<std::string> warnings, check_files(node.config));
   folder.done.warnings.insert(folder.done.warnings.end(), warnings.begin(), warnings.end());
@@ -120,10 +120,7 @@ Result<void> check_host(ClusterFolder& folder, const HostPort& host,
 }
 
 Result<void> write_host(ClusterFolder& folder, const HostPort& host, const AllOptions& shared) {
-  std::error_code failed;
-  const std::filesystem::path place =
-      std::filesystem::absolute(folder.home / host.host, failed).lexically_normal();
-  if (failed) return fail(os_error(failed.value(), "finding the path of " + folder.home.string()));
+  ASSIGN_OR_RETURN(const Path place, absolute_path(folder.home / host.host).transform(normal_path));
   TRY(write_folder(folder, host.host));
   TRY(folder.drafts.file(folder.home / host.host / kConfigFile,
                          host_config_text(host, folder.hosts, place, shared)));
@@ -157,7 +154,7 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
   if (!change.writers.empty()) change.writers = entry;
   folder.done.others.clear();
   for (const HostPort& host : folder.hosts) {
-    const std::filesystem::path path = folder.home / host.host / kConfigFile;
+    const Path path = folder.home / host.host / kConfigFile;
     ASSIGN_OR_RETURN(const AllOptions config, read_host_config(path));
     const auto has = [&](const auto& list) { return std::ranges::count(list, entry.front()) > 0; };
     if ((has(config.replica.readers) && change.readers.empty()) ||
@@ -167,7 +164,7 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
                               "choose another domain",
                               path.string(), domain.front()));
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
-    if (changed_config_text(text, path, change) != text) folder.done.others.push_back(host);
+    if (changed_config_text(text, path.string(), change) != text) folder.done.others.push_back(host);
   }
   return ok();
 }
@@ -189,19 +186,19 @@ Result<void> check_permissions(ClusterFolder& folder) {
 
 // Takes the name out of the folder's hosts or clients. Its own folder may be gone.
 Result<void> mark_as_removed(ClusterFolder& folder, const std::string& name) {
-  const std::filesystem::path place = folder.home / name;
+  const Path place = folder.home / name;
   ASSIGN_OR_RETURN(const auto certificates, certificates_of(folder, name));
-  if (is_there(place / kConfigFile)) {
+  if (path_exists(place / kConfigFile)) {
     ASSIGN_OR_RETURN(const HostPort host, folder.read_host(name));
     folder.done.hosts.push_back(host);
-  } else if (is_there(place / "client.key") || !certificates.empty()) {
+  } else if (path_exists(place / "client.key") || !certificates.empty()) {
     folder.done.clients.push_back(name);
   } else {
     return fail(folder.unknown_name(name));
   }
   std::erase_if(folder.hosts, [&name](const HostPort& host) { return host.host == name; });
   folder.clients.erase(name);
-  if (!is_there(place) || is_there(place / kRemovedFile)) return ok();
+  if (!path_exists(place) || path_exists(place / kRemovedFile)) return ok();
   return folder.drafts.file(place / kRemovedFile, "");
 }
 

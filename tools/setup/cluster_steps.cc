@@ -4,13 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "base/path.h"
 #include "base/shell_word.h"
 #include "base/text/utf8.h"
 
@@ -62,8 +62,8 @@ class StepList {
   void run(std::string line) { steps_.push_back(std::move(line)); }
   void say(const std::string& text) { run("# " + escaped(text)); }
 
-  std::string path(const std::filesystem::path& below) {
-    return shell_word(named_.insert((order_.directory / below).lexically_normal()).first->string());
+  std::string path(const Path& below) {
+    return shell_word(named_.insert(normal_path(order_.directory / below)).first->string());
   }
   std::string program() const {
     return shell_word(order_.program.empty() ? "journalnode" : order_.program);
@@ -79,10 +79,9 @@ class StepList {
   }
 
   void use_profile() {
-    std::error_code unknown;
-    const auto home = std::filesystem::absolute(order_.directory, unknown);
+    const Path home = absolute_path(order_.directory).value_or(order_.directory);
     say("Give `varve` the address and the operator's certificate:");
-    run("export VARVE_PROFILE=" + shell_word((home / "profile.toml").lexically_normal().string()));
+    run("export VARVE_PROFILE=" + shell_word(normal_path(home / "profile.toml").string()));
   }
 
   void start_hosts() {
@@ -124,7 +123,7 @@ class StepList {
   void hand_to_clients(const std::string& file) {
     for (const std::string& name : files_.clients)
       say(fmt::format("Before you continue, copy {} to where {} runs.",
-                      path(std::filesystem::path(name) / file), name));
+                      path(Path(name) / file), name));
   }
 
   void hand_out_authorities() {
@@ -181,8 +180,8 @@ class StepList {
   void name_other_changed_files() {
     constexpr std::size_t kNamedMax = 8;
     std::map<std::string, std::vector<std::string>> by_name;
-    for (const std::filesystem::path& file : files_.replaced)
-      if (!named_.contains(file)) by_name[file.filename()].push_back(shell_word(file.string()));
+    for (const Path& file : files_.replaced)
+      if (!named_.contains(file)) by_name[file.filename().string()].push_back(shell_word(file.string()));
     if (!by_name.empty())
       say("These files have changed too. Renew any other copy that you have made:");
     for (const auto& [name, files] : by_name) {
@@ -193,7 +192,7 @@ class StepList {
     }
   }
 
-  std::set<std::filesystem::path> named_;  // by the steps so far
+  std::set<Path> named_;  // by the steps so far
   const ClusterOrder& order_;
   const ClusterFiles& files_;
   NextSteps steps_;

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/real/new_owner.h"
 #include "base/result.h"
 #include "base/whole_file.h"
@@ -26,22 +27,22 @@ constexpr std::size_t kPipeBytesMax = 16U << 20;
 constexpr char kUnfinishedFile[] = "unfinished";
 
 // Down to `depth` folders below it. A node's data lies deeper, and stays. So does the mark.
-void remove_files_in(const std::filesystem::path& folder, int depth) {
-  std::error_code failed;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, failed)) {
-    if (depth > 0 && !entry.is_symlink(failed)) remove_files_in(entry.path(), depth - 1);
-    if (entry.path().filename() != kUnfinishedFile) std::filesystem::remove(entry.path(), failed);
+void remove_files_in(const Path& folder, int depth) {
+  PathError failed;
+  for (const auto& entry : boost::filesystem::directory_iterator(folder, failed)) {
+    if (depth > 0 && !boost::filesystem::is_symlink(entry.path(), failed)) remove_files_in(entry.path(), depth - 1);
+    if (entry.path().filename() != kUnfinishedFile) boost::filesystem::remove(entry.path(), failed);
   }
 }
 
 // A killed process may have had the same id.
-std::filesystem::path free_draft_of(const std::filesystem::path& path) {
-  std::filesystem::path draft = fmt::format("{}.new-{}", path.string(), ::getpid());
+Path free_draft_of(const Path& path) {
+  Path draft = fmt::format("{}.new-{}", path.string(), ::getpid());
   std::remove(draft.c_str());
   return draft;
 }
 
-Result<void> keep_old_file(const std::filesystem::path& path) {
+Result<void> keep_old_file(const Path& path) {
   for (int number = 1;; ++number) {
     const std::string old = fmt::format("{}.{}", path.string(), number);
     if (::link(path.c_str(), old.c_str()) == 0 || errno == ENOENT) return ok();
@@ -51,26 +52,26 @@ Result<void> keep_old_file(const std::filesystem::path& path) {
 
 }  // namespace
 
-Result<std::string> contents_of(const std::filesystem::path& path) {
-  std::error_code unknown;
-  const bool has_end = std::filesystem::is_regular_file(path, unknown);
-  Result<std::string> text = read_whole_file(path, has_end ? SIZE_MAX : kPipeBytesMax);
+Result<std::string> contents_of(const Path& path) {
+  PathError unknown;
+  const bool has_end = boost::filesystem::is_regular_file(path, unknown);
+  Result<std::string> text = read_whole_file(path.string(), has_end ? SIZE_MAX : kPipeBytesMax);
   if (!text) return fail(text.error().within("reading " + path.string()));
   return text;
 }
 
-Result<void> sync_folder_of(const std::filesystem::path& path) {
-  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : ".";
+Result<void> sync_folder_of(const Path& path) {
+  const Path folder = path.has_parent_path() ? path.parent_path() : ".";
   const kj::AutoCloseFd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (opened.get() >= 0 && ::fsync(opened.get()) == 0) return ok();
   return fail(os_error(errno, "syncing " + folder.string()));
 }
 
-bool is_unfinished_folder(const std::filesystem::path& path) {
-  std::error_code failed;
-  return std::filesystem::is_directory(path, failed) &&
-         (std::filesystem::exists(path / kUnfinishedFile, failed) ||
-          std::filesystem::is_empty(path, failed));
+bool is_unfinished_folder(const Path& path) {
+  PathError failed;
+  return boost::filesystem::is_directory(path, failed) &&
+         (path_exists(path / kUnfinishedFile) ||
+          boost::filesystem::is_empty(path, failed));
 }
 
 Drafts::~Drafts() {
@@ -84,13 +85,12 @@ Result<void> Drafts::folder(const Path& path, int depth) {
   } else if (::mkdir(path.c_str(), 0700) == 0) {
     made_.push_back(path);
     // A new cluster's folder stays with its maker, because it gets the key of the CA.
-    if (depth == 0) TRY(inherit_owner_at(path));
+    if (depth == 0) TRY(inherit_owner_at(path.string()));
   } else {
     return fail(os_error(errno, "creating " + path.string()));
   }
   if (!folders_.contains(path.parent_path())) {
-    std::error_code failed;
-    if (!std::filesystem::exists(mark, failed)) TRY(write(mark, "", {}));
+    if (!path_exists(mark)) TRY(write(mark, "", {}));
     TRY(sync_name(mark));
     folders_.insert(path);
   }
@@ -100,19 +100,19 @@ Result<void> Drafts::folder(const Path& path, int depth) {
 Result<void> Drafts::file(const Path& path, std::string_view text) {
   const Path draft = free_draft_of(path);
   TRY(write(draft, text, {}));
-  std::error_code failed;
-  if (std::filesystem::exists(std::filesystem::symlink_status(path, failed)))
+  PathError failed;
+  if (boost::filesystem::exists(boost::filesystem::symlink_status(path, failed)))
     return fail(os_error(EEXIST, "creating " + path.string()));
   if (std::rename(draft.c_str(), path.c_str()) != 0)
     return fail(os_error(errno, "creating " + path.string()));
   made_.push_back(path);
-  files_.push_back(path);
+  files_.push_back(path.string());
   return sync_name(path);
 }
 
 Result<void> Drafts::replacement(const Path& path, std::string_view text, Old old) {
-  std::error_code failed;
-  const Path target = std::filesystem::weakly_canonical(path, failed);
+  PathError failed;
+  const Path target = boost::filesystem::weakly_canonical(path, failed);
   if (failed) return fail(os_error(failed.value(), "finding " + path.string()));
   const Path draft = free_draft_of(target);
   TRY(write(draft, text, target));
@@ -120,7 +120,7 @@ Result<void> Drafts::replacement(const Path& path, std::string_view text, Old ol
   return ok();
 }
 
-std::vector<Drafts::Path> Drafts::replaced() const {
+std::vector<Path> Drafts::replaced() const {
   std::vector<Path> paths;
   paths.reserve(replacements_.size());
   for (const Replacement& one : replacements_) paths.push_back(one.named);
@@ -134,7 +134,7 @@ Result<std::vector<std::string>> Drafts::keep() {
     if (std::rename(next.draft.c_str(), next.target.c_str()) != 0)
       return fail(os_error(errno, "replacing " + next.named.string()));
     TRY(sync_name(next.target));
-    files_.push_back(next.named);
+    files_.push_back(next.named.string());
   }
   TRY(sync_deferred());
   for (const Path& folder : folders_) {
@@ -153,13 +153,13 @@ Result<void> Drafts::write(const Path& path, std::string_view text, const Path& 
   const kj::AutoCloseFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (file.get() < 0) return fail(os_error(errno, "creating " + path.string()));
   made_.push_back(path);
-  TRY(inherit_owner_at(path));
+  TRY(inherit_owner_at(path.string()));
   while (!text.empty()) {
     const ssize_t count = ::write(file.get(), text.data(), text.size());
     if (count < 0) return fail(os_error(errno, "writing " + path.string()));
     text.remove_prefix(static_cast<std::size_t>(count));
   }
-  if (!original.empty()) TRY(copy_file_access(original, path));
+  if (!original.empty()) TRY(copy_file_access(original.string(), path.string()));
   if (!defers_sync_of(path.parent_path()) && ::fsync(file.get()) != 0)
     return fail(os_error(errno, "syncing " + path.string()));
   return ok();

@@ -8,26 +8,25 @@
 
 #include <sys/types.h>
 
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/path.h"
 #include "varve/error.h"
 
 namespace varve {
 
 // A regular file may have any size: issued.pem grows with the fleet and with each renewal.
-Result<std::string> contents_of(const std::filesystem::path& path);
-Result<void> sync_folder_of(const std::filesystem::path& path);
+Result<std::string> contents_of(const Path& path);
+Result<void> sync_folder_of(const Path& path);
 // A command was killed while it made this folder. An empty one counts too.
-bool is_unfinished_folder(const std::filesystem::path& path);
+bool is_unfinished_folder(const Path& path);
 
 class Drafts {
  public:
-  using Path = std::filesystem::path;
   enum class Old : bool { kDropped, kKept };  // kKept: as NAME.1, NAME.2 and so on
 
   Drafts() = default;

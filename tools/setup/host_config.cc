@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
 #include "journal/node/peer_roles.h"
@@ -94,9 +95,9 @@ unsigned api_port_of(const HostPort& host, const std::vector<HostPort>& all) {
 }
 
 std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
-                             const std::filesystem::path& folder, const AllOptions& shared) {
+                             const Path& folder, const AllOptions& shared) {
   const bool local = host.is_loopback();
-  const std::filesystem::path files = local ? folder : "/etc/varve";
+  const Path files = local ? folder : "/etc/varve";
   // On loopback only the usual ports have pages, because the port below another one may be in use.
   const bool usual = host.port >= kNodePort && host.port < kNodePort + kPortsOfHost * all.size() &&
                      (host.port - kNodePort) % kPortsOfHost == 0;

@@ -1,11 +1,11 @@
 // The texts of a host's configuration and of a profile, and how they change. It does no I/O.
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/path.h"
 #include "library/config/all_options.h"
 #include "varve/error.h"
 
@@ -23,7 +23,7 @@ struct PeerChange {
 // The journal and the lists of names are those of `shared`. A host with a loopback name runs from
 // `folder`; the files of another one are for /etc/varve.
 std::string host_config_text(const HostPort& host, const std::vector<HostPort>& all,
-                             const std::filesystem::path& folder, const AllOptions& shared);
+                             const Path& folder, const AllOptions& shared);
 
 // Of the HTTP interface. 0: any, because on loopback the usual one may be in use.
 unsigned api_port_of(const HostPort& host, const std::vector<HostPort>& all);

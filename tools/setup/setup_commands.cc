@@ -5,7 +5,6 @@
 
 #include <cerrno>
 #include <ctime>
-#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "base/text/json_writer.h"
 #include "base/text/output.h"
@@ -63,7 +63,7 @@ Result<AuthorityChange> begin_change(ClusterFolder& folder) {
 }
 
 Result<AuthorityChange> resume_change(ClusterFolder& folder) {
-  const std::filesystem::path path = folder.home / kChangeFile;
+  const Path path = folder.home / kChangeFile;
   ASSIGN_OR_RETURN(const std::string text, contents_of(path));
   const std::vector<std::string> blocks = pem_blocks(text);
   if (blocks.size() != 3)
@@ -88,7 +88,7 @@ Result<void> trust(ClusterFolder& folder, const AuthorityChange& change) {
 Result<void> sign(ClusterFolder& folder, const AuthorityChange& change) {
   std::set<std::string> seen;  // most files are equal
   for (const std::string& name : folder.all_names()) {
-    const std::filesystem::path path = folder.folder_of(name) / kAuthoritiesFile;
+    const Path path = folder.folder_of(name) / kAuthoritiesFile;
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
     if (seen.insert(text).second && with_certificate(text, change.next.certificate) != text)
       return too_early(path.string() + " lacks the new CA", "trust");
@@ -124,9 +124,9 @@ Result<void> drop_old_authority(ClusterFolder& folder, const AuthorityChange& ch
 Result<ClusterFiles> change_authority(const ClusterOrder& order) {
   ClusterFolder folder(order);
   TRY(folder.open());
-  const std::filesystem::path path = folder.home / kChangeFile;
+  const Path path = folder.home / kChangeFile;
   ASSIGN_OR_RETURN(const AuthorityChange change,
-                   is_there(path) ? resume_change(folder) : begin_change(folder));
+                   path_exists(path) ? resume_change(folder) : begin_change(folder));
   folder.done.hosts = folder.hosts;
   folder.done.clients.assign(folder.clients.begin(), folder.clients.end());
   folder.done.has_new_keys = change.new_keys;

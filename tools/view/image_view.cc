@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 
 #include "base/deadline.h"
+#include "base/path.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "journal/kinds/journal_folders.h"
@@ -37,7 +37,7 @@ Task<Result<TxId>> end_of_log(Seams seams, std::string place, std::string folder
                               Uuid namespace_id) {
   const Result<TxId> end = co_await end_of_log_at(seams, place, namespace_id);
   if (end || is_address(place)) co_return end;
-  const std::string above = (std::filesystem::path(folder) / "..").lexically_normal();
+  const std::string above = normal_path(Path(folder) / "..").string();
   co_return co_await end_of_log_at(seams, above, namespace_id);
 }
 

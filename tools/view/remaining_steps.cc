@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "base/path.h"
 #include "base/shell_word.h"
 #include "journal/kinds/journal_folders.h"
 #include "journal/kinds/journal_kind.h"
@@ -55,7 +55,7 @@ std::string step_for_removal(const std::string& old) {
 
 // For a missing folder the nearest folder above decides, because the program would create it there.
 bool belongs_to_root(const std::string& folder) {
-  std::filesystem::path path = std::filesystem::path(".") / folder;
+  Path path = resolved(".", folder);
   struct stat facts {};
   while (::stat(path.c_str(), &facts) != 0 && path.has_relative_path()) path = path.parent_path();
   return facts.st_uid == 0;

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 
 #include "base/os_error.h"
+#include "base/path.h"
 #include "base/real/open_seams.h"
 #include "base/real/real_seams.h"
 #include "base/text/utf8.h"
@@ -68,21 +68,21 @@ int view_into(int descriptor, const ViewRun& run, const ViewWork& view, LoopMail
 }
 
 // The input itself, or a file of any journal.
-bool is_precious(const std::filesystem::path& output, const std::vector<std::string>& inputs) {
-  std::error_code not_there;
-  const std::string name = std::filesystem::canonical(output, not_there).filename();
+bool is_precious(const Path& output, const std::vector<std::string>& inputs) {
+  PathError not_there;
+  const std::string name = real_path(output).value_or("").filename().string();
   if (parse_segment_name(name) || parse_image_name(name) || parse_epoch_name(name) ||
       name == kSlotsFile || name == kVersionFile)
     return true;
   return std::ranges::any_of(inputs, [&](const std::string& input) {
-    return std::filesystem::equivalent(input, output, not_there);
+    return boost::filesystem::equivalent(input, output, not_there);
   });
 }
 
-void remove_if_empty(const std::filesystem::path& output) {
-  std::error_code stays;
-  if (!std::filesystem::is_symlink(output, stays) && std::filesystem::file_size(output, stays) == 0)
-    std::filesystem::remove(output, stays);
+void remove_if_empty(const Path& output) {
+  PathError stays;
+  if (!boost::filesystem::is_symlink(output, stays) && boost::filesystem::file_size(output, stays) == 0)
+    boost::filesystem::remove(output, stays);
 }
 
 int view_with(const ViewRun& run, const ViewWork& view, LoopMailbox& loop, Seams seams) {

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
+#include "base/path.h"
 #include "base/result.h"
 #include "fsimage/image_names.h"
 #include "fsimage/image_publisher.h"
@@ -127,7 +127,7 @@ Task<Result<void>> CopyImages::take_in(wire::HeldImage image, ImagePieces pieces
 }
 
 std::string CopyImages::folder_of_replica() const {
-  return std::filesystem::path(path_).parent_path().parent_path() / kImagesOfService;
+  return (Path(path_).parent_path().parent_path() / kImagesOfService).string();
 }
 
 Task<Result<kj::Own<File>>> CopyImages::open_offered(std::uint32_t link) {
