@@ -1,8 +1,8 @@
-// The one place that depends on the version of KJ. A Task is a node of KJ's promises, which KJ
+// The one place that depends on the version of KJ. A coroutine is a node of KJ's promises, which KJ
 // keeps private, and 1.0 changed how such a node is owned and destroyed.
 //
 // KJ's public interface would cost three allocations and one more turn of the loop for each
-// co_await. KJ's own coroutines come with 0.10, and g++ 12 fails on them (see task.h).
+// co_await.
 #pragma once
 
 #include <capnp/common.h>

@@ -9,20 +9,8 @@
 
 namespace varve::task_detail {
 
-Node::Node(OwnNode&& node) noexcept {
-  new (&storage_) OwnNode(kj::mv(node));
-}
-
-Node::Node(Node&& other) noexcept : Node(kj::mv(other.get())) {}
-
-Node::~Node() noexcept {
-  get().~OwnNode();
-}
-
 Coroutine::Coroutine(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) noexcept
     : FrameNode(frame), result_(result) {}
-
-Coroutine::~Coroutine() noexcept {}
 
 void Coroutine::unhandled_exception() noexcept {
   try {
@@ -45,14 +33,18 @@ void Coroutine::traceEvent(kj::_::TraceBuilder& builder) {
   ready_.traceEvent(builder);
 }
 
+Wait::Wait(Coroutine& waiter, OwnNode&& node) noexcept : waiter_(waiter), node_(kj::mv(node)) {}
+
+Wait::~Wait() noexcept = default;
+
 void Wait::await_suspend(std::coroutine_handle<>) noexcept {
-  node_.get()->setSelfPointer(&node_.get());
-  node_.get()->onReady(&waiter_);
+  node_->setSelfPointer(&node_);
+  node_->onReady(&waiter_);
 }
 
 void Wait::take(kj::_::ExceptionOrValue& result) {
-  node_.get()->get(result);
-  node_.get() = nullptr;
+  node_->get(result);
+  node_ = nullptr;
   KJ_IF_MAYBE (error, result.exception) kj::throwFatalException(kj::mv(*error));
 }
 

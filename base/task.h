@@ -1,27 +1,21 @@
-// Task<T>: coroutines over KJ promises.
-//
-// KJ 0.9 has no coroutines of its own, and g++ 12 fails on a coroutine whose return type has a
-// destructor that may throw, as kj::Promise's may. Task<T> is that return type with a noexcept
-// destructor; it converts to kj::Promise<T>.
+// Lets a function that returns a kj::Promise be a coroutine. Task<T> is a short name of that type.
 //
 //   Task<Result<void>> close() { co_await file_->sync(); co_return ok(); }
 //
+// KJ 0.9 has no coroutines. Those of KJ 1.x are not used either, so that each build runs its events
+// in the same order, and reports a lack of memory in the same way.
+//
 // Threads:    the event loop's.
 // Start:      the body runs at once, until its first co_await.
-// Cancelling: destroying the Task, or the promise made of it, destroys the coroutine's frame and
-//             the promise that it waits for.
-// Rules:      parameters are values, or references that outlive the task; never references to
-//             temporaries.
-//             No co_await inside a condition that holds temporaries: name the result first.
-//             No aggregate made in braces within a co_await expression, because g++ 12 destroys it
-//             twice: name it first.
+// Cancelling: destroying the promise destroys the coroutine's frame, and the promise that the
+//             coroutine waits for.
+// Parameters: values, or references that outlive the coroutine; never references to temporaries.
 #pragma once
 
 #include <kj/async.h>
 #include <kj/exception.h>
 
 #include <coroutine>
-#include <new>
 #include <type_traits>
 #include <utility>
 
@@ -30,25 +24,9 @@
 namespace varve {
 
 template <typename T>
-class Task;
+using Task = kj::Promise<T>;
 
 namespace task_detail {
-
-// The inside of a kj::Promise, with a destructor that does not throw. Raw storage, because a member
-// whose destructor may throw, even below one that says noexcept, is what g++ 12 does not survive in
-// a coroutine's promise object or return type.
-class Node {
- public:
-  explicit Node(OwnNode&& node) noexcept;
-  Node(Node&& other) noexcept;
-  Node& operator=(Node&&) = delete;
-  ~Node() noexcept;
-
-  OwnNode& get() { return *std::launder(reinterpret_cast<OwnNode*>(&storage_)); }
-
- private:
-  alignas(OwnNode) unsigned char storage_[sizeof(OwnNode)];
-};
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // KJ's own; nothing is deleted through them
@@ -58,7 +36,6 @@ class Coroutine : public FrameNode {
  public:
   Coroutine(std::coroutine_handle<> frame, kj::_::ExceptionOrValue& result) noexcept;
   Coroutine(const Coroutine&) = delete;
-  virtual ~Coroutine() noexcept;
 
   std::suspend_never initial_suspend() noexcept { return {}; }
   std::suspend_always final_suspend() noexcept { return {}; }
@@ -75,13 +52,13 @@ class Coroutine : public FrameNode {
   kj::_::ExceptionOrValue& result_;
   OnReadyEvent ready_;
 };
-#pragma GCC diagnostic pop
 
 // What a coroutine waits for.
 class Wait {
  public:
-  Wait(Coroutine& waiter, OwnNode&& node) noexcept : waiter_(waiter), node_(kj::mv(node)) {}
+  Wait(Coroutine& waiter, OwnNode&& node) noexcept;
   Wait(const Wait&) = delete;
+  ~Wait() noexcept;
 
   bool await_ready() const noexcept { return false; }
   void await_suspend(std::coroutine_handle<>) noexcept;
@@ -92,7 +69,7 @@ class Wait {
 
  private:
   Coroutine& waiter_;
-  Node node_;
+  OwnNode node_;
 };
 
 template <typename U>
@@ -106,101 +83,55 @@ class Awaiter : public Wait {
   }
 };
 
-// A coroutine's result until it is taken; raw storage for the same reason as in Node.
-template <typename T>
-class Outcome {
- public:
-  Outcome() noexcept { new (&storage_) Value(); }
-  Outcome(const Outcome&) = delete;
-  ~Outcome() noexcept { get().~Value(); }
-
-  using Value = kj::_::ExceptionOr<kj::_::FixVoid<T>>;
-  Value& get() { return *std::launder(reinterpret_cast<Value*>(&storage_)); }
-
- private:
-  alignas(Value) unsigned char storage_[sizeof(Value)];
-};
-
+// Holds a coroutine's result until KJ takes the result.
 template <typename T>
 class Returning : public Coroutine {
  public:
-  explicit Returning(std::coroutine_handle<> frame) noexcept : Coroutine(frame, outcome_.get()) {}
+  explicit Returning(std::coroutine_handle<> frame) noexcept : Coroutine(frame, outcome_) {}
 
+  Task<T> get_return_object() { return kj::_::PromiseNode::to<Task<T>>(own()); }
   template <typename U>
-  void return_value(U&& value) {
-    outcome_.get().value = T(std::forward<U>(value));
-    finish();
+  Awaiter<U> await_transform(Task<U>&& promise) {
+    return Awaiter<U>(*this, kj::_::PromiseNode::from(kj::mv(promise)));
   }
   void get(kj::_::ExceptionOrValue& output) noexcept override {
-    output.as<kj::_::FixVoid<T>>() = kj::mv(outcome_.get());
+    output.as<kj::_::FixVoid<T>>() = kj::mv(outcome_);
   }
 
- private:
-  Outcome<T> outcome_;
+ protected:
+  kj::_::ExceptionOr<kj::_::FixVoid<T>> outcome_;
 };
 
-template <>
-class Returning<void> : public Coroutine {
- public:
-  explicit Returning(std::coroutine_handle<> frame) noexcept : Coroutine(frame, outcome_.get()) {}
-
-  void return_void() {
-    outcome_.get().value = kj::_::Void();
-    finish();
-  }
-  void get(kj::_::ExceptionOrValue& output) noexcept override {
-    output.as<kj::_::Void>() = kj::mv(outcome_.get());
-  }
-
- private:
-  Outcome<void> outcome_;
-};
-
+// The language allows a promise object either return_value() or return_void(), and never both.
 template <typename T>
 class ReturnPromise final : public Returning<T> {
  public:
   ReturnPromise() noexcept
       : Returning<T>(std::coroutine_handle<ReturnPromise>::from_promise(*this)) {}
-  Task<T> get_return_object();
-
   template <typename U>
-  Awaiter<U> await_transform(kj::Promise<U>&& promise) {
-    return Awaiter<U>(*this, kj::_::PromiseNode::from(kj::mv(promise)));
-  }
-  template <typename U>
-  Awaiter<U> await_transform(Task<U>&& task) {
-    return Awaiter<U>(*this, kj::mv(task).release());
+  void return_value(U&& value) {
+    this->outcome_.value = T(std::forward<U>(value));
+    this->finish();
   }
 };
+
+template <>
+class ReturnPromise<void> final : public Returning<void> {
+ public:
+  ReturnPromise() noexcept : Returning(std::coroutine_handle<ReturnPromise>::from_promise(*this)) {}
+  void return_void() {
+    outcome_.value = kj::_::Void();
+    finish();
+  }
+};
+#pragma GCC diagnostic pop
 
 }  // namespace task_detail
-
-template <typename T>
-class [[nodiscard]] Task {
- public:
-  using promise_type = task_detail::ReturnPromise<T>;
-
-  explicit Task(kj::Promise<T>&& promise) noexcept
-      : node_(kj::_::PromiseNode::from(kj::mv(promise))) {}
-  explicit Task(task_detail::OwnNode&& node) noexcept : node_(kj::mv(node)) {}
-  Task(Task&&) noexcept = default;
-  Task& operator=(Task&&) = delete;
-
-  // NOLINTNEXTLINE(google-explicit-constructor): a Task stands wherever a kj::Promise is asked for.
-  operator kj::Promise<T>() && {
-    return kj::_::PromiseNode::to<kj::Promise<T>>(kj::mv(node_.get()));
-  }
-  task_detail::OwnNode release() && { return kj::mv(node_.get()); }
-
-  T wait(kj::WaitScope& scope) && { return kj::Promise<T>(kj::mv(*this)).wait(scope); }
-
- private:
-  task_detail::Node node_;
-};
-
-template <typename T>
-Task<T> task_detail::ReturnPromise<T>::get_return_object() {
-  return Task<T>(this->own());
-}
-
 }  // namespace varve
+
+// The constraint makes this specialization win over the one of KJ 1.x.
+template <typename T, typename... Parameters>
+  requires true
+struct std::coroutine_traits<kj::Promise<T>, Parameters...> {
+  using promise_type = varve::task_detail::ReturnPromise<T>;
+};

@@ -66,7 +66,7 @@ Checkpointer::Checkpointer(Seams seams, HostImages& images, Journal& journal,
       changed_at_(std::move(changed_at)),
       elsewhere_(std::move(elsewhere)),
       last_success_(seams.clock.now()) {
-  watch_ = kj::Promise<void>(watch_time()).eagerlyEvaluate(&task_failed);
+  watch_ = watch_time().eagerlyEvaluate(&task_failed);
 }
 
 void Checkpointer::wait_for_backups(kj::Own<PurgeGate> gate) {
@@ -154,7 +154,7 @@ Task<void> Checkpointer::watch_time() {
 kj::Promise<Result<TxId>> Checkpointer::run(Purpose purpose) {
   if (running_ == nullptr) {
     status_.running = true;
-    running_ = kj::Promise<Result<TxId>>(checkpoint(purpose))
+    running_ = checkpoint(purpose)
                    .then([this](Result<TxId>&& result) {
                      status_.running = false;
                      return std::make_shared<Result<TxId>>(std::move(result));

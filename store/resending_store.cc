@@ -119,7 +119,7 @@ class ResendingStore final : public AsyncStore {
         if (route == current_route()) leave_route();
         route = current_route();
         ++under_way;
-        requests.add(kj::Promise<Result<T>>(timed(request)).then([&](Result<T> one) {
+        requests.add(timed(request).then([&](Result<T> one) {
           --under_way;
           if (answer || !is_about_the_object(one)) return;
           answer = std::move(one);

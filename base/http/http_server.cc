@@ -85,7 +85,7 @@ void HttpServer::serve(kj::Own<kj::AsyncIoStream> stream) {
   const std::uint64_t number = ++count_;
   auto end = kj::newPromiseAndFulfiller<void>();
   visits_.emplace(number, Visit{number, kj::mv(end.fulfiller)});
-  tasks_.add(kj::Promise<void>(converse(number, kj::mv(stream)))
+  tasks_.add(converse(number, kj::mv(stream))
                  .exclusiveJoin(kj::mv(end.promise))
                  .catch_([](kj::Exception&&) {})
                  .then([this, number] { visits_.erase(number); }));

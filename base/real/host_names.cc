@@ -179,7 +179,7 @@ kj::Promise<kj::Own<kj::NetworkAddress>> HostNames::parseAddress(kj::StringPtr a
   const auto port = port_in(colon == std::string::npos ? std::string() : text.substr(colon + 1));
   if (!is_name(host) || !port) return network_.parseAddress(address, port_hint);
   using Found = Result<KnownAddresses::Addresses>;
-  return kj::Promise<Found>(known_.find(host))
+  return known_.find(host)
       .then([this, host, port = *port](Found&& found) -> kj::Own<kj::NetworkAddress> {
         if (!found) kj::throwFatalException(disconnected(found.error().text()));
         auto all = KJ_MAP(ip, *found) {

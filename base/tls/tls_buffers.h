@@ -44,7 +44,7 @@ class TlsBuffers {
   kj::Promise<void> receive() {
     if (has_input() || at_end_) return kj::READY_NOW;
     if (reader_waits_) return reader_woke_.wait();
-    if (!std::exchange(receiving_, true)) received_ = kj::Promise<void>(read_stream()).fork();
+    if (!std::exchange(receiving_, true)) received_ = read_stream().fork();
     return received_.addBranch();
   }
 
@@ -97,7 +97,7 @@ class TlsBuffers {
   // Resolves when the stream has taken all output. The sending goes on without the promise.
   kj::Promise<void> send() {
     if (!sending_ && output_.empty()) return kj::READY_NOW;
-    if (!std::exchange(sending_, true)) sent_ = kj::Promise<void>(write_stream()).fork();
+    if (!std::exchange(sending_, true)) sent_ = write_stream().fork();
     return sent_.addBranch();
   }
 

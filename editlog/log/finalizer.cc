@@ -23,7 +23,7 @@ void Finalizer::look() {
   if (putting_off_ && !may_put_off()) pace_.look_again();
   if (working_ || next() == nullptr) return;
   working_ = true;
-  work_ = kj::Promise<void>(work()).fork();
+  work_ = work().fork();
 }
 
 // The oldest segment in progress, when the first frame behind it is committed. Until then that

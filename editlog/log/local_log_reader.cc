@@ -9,7 +9,7 @@
 
 namespace varve {
 
-Task<Result<std::vector<FrameView>>> LocalLogReader::do_next() {
+Task<Result<std::vector<FrameView>>> LocalLogReader::next() {
   CO_TRY(notice_cut());
   while (next_ <= bound()) {
     if (segment_ && segment_->replaced) leave_segment();

@@ -36,10 +36,9 @@ class LocalLogReader final : public FrameReader {
         direct_(direct),
         cuts_seen_(segments_.cuts()) {}
 
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+  Task<Result<std::vector<FrameView>>> next() override;
 
  private:
-  Task<Result<std::vector<FrameView>>> do_next();
   Task<Result<void>> enter_segment();
   Task<Result<IndexEntry>> open_finalized(const LogSegment& segment);
   TxId bound() const;

@@ -96,7 +96,7 @@ void MarkKeeper::appended(LogPosition end, std::uint64_t salt) {
   last_append_ = clock_.now();
   if (watching_) return;
   watching_ = true;
-  watch_ = kj::Promise<void>(watch()).eagerlyEvaluate(nullptr);
+  watch_ = watch().eagerlyEvaluate(nullptr);
 }
 
 void MarkKeeper::stop() {

@@ -47,7 +47,7 @@ void SegmentPreparer::prepare_ahead() {
   lent_ = false;
   if (working_ || (!wants_more() && purged_.empty())) return;
   working_ = true;
-  ahead_ = kj::Promise<void>(work_ahead()).fork();
+  ahead_ = work_ahead().fork();
 }
 
 void SegmentPreparer::after_append() {

@@ -48,7 +48,7 @@ kj::Promise<NodeStatus> StatusMirror::status() {
   const std::chrono::nanoseconds asked_at = asked_at_.value_or(clock_.now());
   if (!asked_at_) {
     asked_at_ = asked_at;
-    answered_ = kj::Promise<void>(ask()).fork();
+    answered_ = ask().fork();
   }
   kj::Promise<void> answered = answered_.addBranch();
   if (last_) {

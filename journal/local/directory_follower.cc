@@ -49,7 +49,7 @@ Task<Result<JournalStatus>> DirectoryFollower::begin() {
 // begin() has read only a segment in progress, and there may be none.
 Task<Result<std::string>> DirectoryFollower::newest_configuration(JournalStatus status) {
   if (configuration_.empty())
-    while (given_.position.txid < status.last) CO_TRY(co_await do_next());
+    while (given_.position.txid < status.last) CO_TRY(co_await next());
   co_return configuration_.empty() ? slots_.start.configuration : configuration_;
 }
 
@@ -96,7 +96,7 @@ void DirectoryFollower::begin_at_segment_of(TxId txid) {
   }
 }
 
-Task<Result<std::vector<FrameView>>> DirectoryFollower::do_next() {
+Task<Result<std::vector<FrameView>>> DirectoryFollower::next() {
   int failed = 0;
   while (true) {
     auto frames = co_await read_on();

@@ -44,7 +44,7 @@ class DirectoryFollower final : public FrameReader {
 
   // To be called first. Returns what JournalFollower::status says.
   Task<Result<JournalStatus>> begin();
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+  Task<Result<std::vector<FrameView>>> next() override;
 
   // As of the last look. The namespace is nil before the first.
   const SlotState& slots() const { return slots_; }
@@ -65,7 +65,6 @@ class DirectoryFollower final : public FrameReader {
     Place end;
   };
 
-  Task<Result<std::vector<FrameView>>> do_next();
   Task<Result<void>> look();
   Task<Result<TxId>> find_end();
   Task<Result<TxId>> sweep_to_end();

@@ -82,11 +82,7 @@ JournalStatus LocalJournal::status() const {
           .torn_bytes_cut = log_->recovery().torn_bytes_cut};
 }
 
-kj::Promise<Result<kj::Own<JournalWriter>>> LocalJournal::become_writer(WriterClaim claim) {
-  return do_become_writer(std::move(claim));
-}
-
-Task<Result<kj::Own<JournalWriter>>> LocalJournal::do_become_writer(WriterClaim claim) {
+Task<Result<kj::Own<JournalWriter>>> LocalJournal::become_writer(WriterClaim claim) {
   const Epoch epoch{std::max(log_->promised().value, log_->end().epoch.value) + 1};
   const Uuid writer_id = seams_.random.uuid();
   auto promised = co_await log_->promise(epoch, writer_id);
@@ -112,7 +108,7 @@ kj::Promise<Result<kj::Own<FrameReader>>> LocalJournal::read_after(LogPosition a
   return read_local_log(*log_, after);
 }
 
-Task<Result<void>> LocalJournal::do_purge(TxId upto) {
+Task<Result<void>> LocalJournal::purge(TxId upto) {
   // A reader of the files, such as a backup, must see that the image's last frame is committed.
   CO_TRY(co_await log_->write_mark());
   CO_TRY(co_await log_->purge(upto));

@@ -41,7 +41,7 @@ class LocalJournal final : public Journal {
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
-  kj::Promise<Result<void>> purge(TxId upto) override { return do_purge(upto); }
+  Task<Result<void>> purge(TxId upto) override;
   bool is_full() override { return log_->is_full(); }
   kj::Promise<void> lend_reserve() override { return log_->lend_reserve(); }
   kj::Promise<Result<Outcome>> outcome(Ticket ticket) override;
@@ -51,9 +51,6 @@ class LocalJournal final : public Journal {
   kj::Promise<Result<void>> close() override { return log_->close(); }
 
  private:
-  Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
-  Task<Result<void>> do_purge(TxId upto);
-
   Seams seams_;
   kj::Own<LocalLog> log_;
   RollPolicy roll_;

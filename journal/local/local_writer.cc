@@ -56,7 +56,7 @@ kj::Promise<Result<FramePtr>> LocalWriter::enqueue(FrameBuilder&& transactions, 
   pending_.push_back(kj::mv(pending));
   if (!writing_) {
     writing_ = true;
-    write_task_ = kj::Promise<void>(write_pending(where)).eagerlyEvaluate(&task_failed);
+    write_task_ = write_pending(where).eagerlyEvaluate(&task_failed);
   }
   return kj::mv(paf.promise);
 }

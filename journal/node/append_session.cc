@@ -230,7 +230,7 @@ Task<void> AppendSession::carry_out(std::uint64_t number, wire::Order order) {
   CHECK(arrived_.empty(), number);  // the appends before an order go first
   CHECK(orders_ > 0 && orders_ <= limits_.orders_max, orders_);
   StoreAnswer done = Mismatch{};
-  const kj::Promise<void> alive = kj::Promise<void>(say_alive()).eagerlyEvaluate(nullptr);
+  const kj::Promise<void> alive = say_alive().eagerlyEvaluate(nullptr);
   if (auto* pull = std::get_if<wire::PullOrder>(&order)) {
     pulling_from_ = pull->source;
     done = co_await pull_frames(seams_, copy_, writer_.epoch, writer_.writer, std::move(*pull),

@@ -73,14 +73,14 @@ Task<Result<void>> ImageSession::send(File& file, wire::HeldImage image, DigestS
                                                 std::move(pace), &digest, image.only_ends);
   kj::Promise<Result<void>> gone = when_gone().then([]() -> Result<void> { return ok(); });
   kj::Promise<Result<void>> stalled =
-      kj::Promise<Error>(when_stalled(seams_.clock, *channel_, patience_))
+      when_stalled(seams_.clock, *channel_, patience_)
           .then([](Error&&) -> Result<void> { return ok(); });
   co_return co_await sending.exclusiveJoin(kj::mv(gone)).exclusiveJoin(kj::mv(stalled));
 }
 
 // A reader says nothing more: whatever comes is its end.
 kj::Promise<void> ImageSession::when_gone() {
-  return kj::Promise<Result<StreamMessage>>(channel_->receive()).then([](Result<StreamMessage>&&) {
+  return channel_->receive().then([](Result<StreamMessage>&&) {
   });
 }
 
@@ -118,7 +118,7 @@ kj::Promise<void> ImageSession::when_told() {
 }
 
 Task<Result<void>> ImageSession::receive(wire::HeldImage image, File* offered) {
-  const kj::Promise<void> alive = kj::Promise<void>(say_alive()).eagerlyEvaluate(nullptr);
+  const kj::Promise<void> alive = say_alive().eagerlyEvaluate(nullptr);
   ImageStream stream(seams_.clock, *channel_, image.bytes, patience_);
   co_return co_await keeper_.take_in(image, stream.pieces(), offered);
 }

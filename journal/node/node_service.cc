@@ -199,7 +199,7 @@ Task<void> NodeService::serve(kj::Own<StreamChannel> channel, SharedGrant grant)
   if (!rights.read && objection(rights, *open) && is_member(open->journal, peer)) {
     rights.read = true;
     grant->member_of = open->journal;
-    watching = kj::Promise<void>(watch_membership(grant)).eagerlyEvaluate(nullptr);
+    watching = watch_membership(grant).eagerlyEvaluate(nullptr);
   }
   // Rights come before all else. A client asks like this whether it may write, before it begins a
   // long work; and a peer without rights does not learn which journals are here.

@@ -72,7 +72,7 @@ Task<Error> ReadSession::send_all(LogPosition from) {
 
 // A reader sends nothing after its opening. So any message, and any error, is the end.
 kj::Promise<Error> ReadSession::when_gone() {
-  return kj::Promise<Result<StreamMessage>>(channel_->receive())
+  return channel_->receive()
       .then([](Result<StreamMessage>&& message) {
         return message ? Error(ErrorCode::kDamaged, "a reader sent something on its connection")
                        : message.error();

@@ -45,7 +45,7 @@ void QuorumFollower::read_after(LogPosition position) {
 
 // A call changes to a better node at most once. Otherwise a slow node would never get the time to
 // answer, and no error would reach the caller.
-Task<Result<std::vector<FrameView>>> QuorumFollower::do_next() {
+Task<Result<std::vector<FrameView>>> QuorumFollower::next() {
   using Frames = Result<std::vector<FrameView>>;
   if (journal_ == nullptr) CO_TRY(co_await begin());
   const LogPosition before = at_.value_or(journal_->start());
@@ -54,7 +54,7 @@ Task<Result<std::vector<FrameView>>> QuorumFollower::do_next() {
   kj::Promise<Frames> reading = reader_->follow();
   if (ahead_)
     reading = reading.exclusiveJoin(
-        kj::Promise<std::string>(when_left_behind()).then([&better](std::string&& address) {
+        when_left_behind().then([&better](std::string&& address) {
           better = std::move(address);
           return Frames();
         }));

@@ -39,10 +39,9 @@ class QuorumFollower final : public FrameReader {
 
   // Returns what JournalFollower::status says.
   Task<Result<JournalStatus>> begin();
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+  Task<Result<std::vector<FrameView>>> next() override;
 
  private:
-  Task<Result<std::vector<FrameView>>> do_next();
   void read_after(LogPosition position);
   // Resolves with the address of a better node.
   Task<std::string> when_left_behind();

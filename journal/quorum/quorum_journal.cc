@@ -58,11 +58,7 @@ std::vector<SegmentInfo> QuorumJournal::segments() const {
   return writer() == nullptr ? std::vector<SegmentInfo>() : writer()->segments();
 }
 
-kj::Promise<Result<kj::Own<JournalWriter>>> QuorumJournal::become_writer(WriterClaim claim) {
-  return do_become_writer(std::move(claim));
-}
-
-Task<Result<kj::Own<JournalWriter>>> QuorumJournal::do_become_writer(WriterClaim claim) {
+Task<Result<kj::Own<JournalWriter>>> QuorumJournal::become_writer(WriterClaim claim) {
   Candidate candidate;
   candidate.journal = members_.journal();
   candidate.addresses = members_.addresses();
@@ -111,11 +107,11 @@ kj::Promise<Result<kj::Own<FrameReader>>> QuorumJournal::read_after(LogPosition 
 }
 
 kj::Promise<Result<void>> QuorumJournal::close() {
-  return kj::Promise<void>(members_.flush()).then([] { return ok(); });
+  return members_.flush().then([] { return ok(); });
 }
 
 // A majority says where the log ends. That shows whether the copies that answer then are recent.
-Task<Result<void>> QuorumJournal::do_refresh() {
+Task<Result<void>> QuorumJournal::refresh() {
   CO_ASSIGN_OR_RETURN(const LogPosition end, co_await newest_end());
   std::vector<kj::Promise<void>> looks;
   for (const std::string& address : members_.addresses())
@@ -135,7 +131,7 @@ Task<Result<wire::Answer>> QuorumJournal::ask(std::string address, wire::Request
 }
 
 // A member that does not answer keeps more than it must, until the next purge reaches it.
-Task<Result<void>> QuorumJournal::do_purge(TxId upto) {
+Task<Result<void>> QuorumJournal::purge(TxId upto) {
   if (writer() == nullptr) co_return fail(ErrorCode::kClosed, "purging: only the writer purges");
   wire::PurgeRequest request;
   request.epoch = writer()->epoch();
@@ -171,7 +167,7 @@ Task<void> QuorumJournal::purge_member(std::string address, wire::PurgeRequest r
 }
 
 // The first member that knows decides: what one of them has seen committed is so on all.
-Task<Result<Outcome>> QuorumJournal::do_outcome(Ticket ticket) {
+Task<Result<Outcome>> QuorumJournal::outcome(Ticket ticket) {
   std::optional<Error> error;
   for (const std::string& address : members_.addresses()) {
     wire::OutcomeRequest request;

@@ -47,17 +47,17 @@ class QuorumJournal final : public Journal {
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
-  kj::Promise<Result<void>> purge(TxId upto) override { return do_purge(upto); }
+  Task<Result<void>> purge(TxId upto) override;
   bool is_full() override { return writer() != nullptr && writer()->want_of_room(); }
   kj::Promise<void> lend_reserve() override {
-    return kj::Promise<Result<void>>(do_purge(TxId{0})).ignoreResult();
+    return purge(TxId{0}).ignoreResult();
   }
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return do_outcome(ticket); }
+  Task<Result<Outcome>> outcome(Ticket ticket) override;
   kj::Promise<Result<LogPosition>> newest_end() override {
     return end_question_.ask(members_.addresses());
   }
   kj::Promise<Result<void>> close() override;
-  kj::Promise<Result<void>> refresh() override { return do_refresh(); }
+  Task<Result<void>> refresh() override;
 
   // The journal outlives the reader.
   kj::Own<QuorumReader> reader(LogPosition after) {
@@ -71,11 +71,7 @@ class QuorumJournal final : public Journal {
   const std::shared_ptr<Arbiter>& arbiter() const { return arbiter_; }
 
  private:
-  Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
-  Task<Result<void>> do_refresh();
-  Task<Result<void>> do_purge(TxId upto);
   Task<void> purge_member(std::string address, wire::PurgeRequest request);
-  Task<Result<Outcome>> do_outcome(Ticket ticket);
   Task<Result<wire::Answer>> ask(std::string address, wire::Request request);
 
   Seams seams_;

@@ -143,11 +143,7 @@ LogPosition SharedJournal::start() const {
   return start_of(older_, reign_->log().start().position);
 }
 
-kj::Promise<Result<kj::Own<JournalWriter>>> SharedJournal::become_writer(WriterClaim claim) {
-  return do_become_writer(std::move(claim));
-}
-
-Task<Result<kj::Own<JournalWriter>>> SharedJournal::do_become_writer(WriterClaim claim) {
+Task<Result<kj::Own<JournalWriter>>> SharedJournal::become_writer(WriterClaim claim) {
   // Each claim leaves a file, and replicas may campaign for ever where the journal has ended. The
   // second look is needed because a writer may have dropped an uncommitted closing record.
   if (!check_home(*shared_, configuration())) {
@@ -209,7 +205,7 @@ Task<void> SharedJournal::tidy() {
                tidied.error().within("removing what older writers left").text());
 }
 
-Task<Result<kj::Own<FrameReader>>> SharedJournal::do_read_after(LogPosition after) {
+Task<Result<kj::Own<FrameReader>>> SharedJournal::read_after(LogPosition after) {
   if (!reign_ && after.txid >= view_.end.txid) {
     CO_ASSIGN_OR_RETURN(view_, co_await view_shared(*shared_));
   }
@@ -223,7 +219,7 @@ Task<Result<kj::Own<FrameReader>>> SharedJournal::do_read_after(LogPosition afte
 }
 
 // With a reign, start() and status() come from its log and not from the view.
-Task<Result<void>> SharedJournal::do_refresh() {
+Task<Result<void>> SharedJournal::refresh() {
   if (reign_) co_return ok();
   Result<SharedView> view = co_await view_shared(*shared_);
   if (!view) co_return fail(view.error().with_code(ErrorCode::kBusy));
@@ -231,7 +227,7 @@ Task<Result<void>> SharedJournal::do_refresh() {
   co_return ok();
 }
 
-Task<Result<void>> SharedJournal::do_purge(TxId upto) {
+Task<Result<void>> SharedJournal::purge(TxId upto) {
   if (!reign_)
     co_return fail(ErrorCode::kRefused,
                    fmt::format("purging {}: only the writer purges", shared_->path()));
@@ -257,7 +253,7 @@ Task<Result<LogPosition>> SharedJournal::committed_now() {
   co_return ours_is_higher ? reign_->log().committed() : known;
 }
 
-Task<Result<LogPosition>> SharedJournal::do_newest_end() {
+Task<Result<LogPosition>> SharedJournal::newest_end() {
   if (const std::shared_ptr<SharedReign> reign = reign_) {
     const Result<void> alone = co_await reign->may_commit();
     if (alone) co_return reign->log().committed();
@@ -267,7 +263,7 @@ Task<Result<LogPosition>> SharedJournal::do_newest_end() {
   co_return end;
 }
 
-Task<Result<Outcome>> SharedJournal::do_outcome(Ticket ticket) {
+Task<Result<Outcome>> SharedJournal::outcome(Ticket ticket) {
   CO_ASSIGN_OR_RETURN(const LogPosition known, co_await committed_now());
   const ReadAfterTxid read = [this](TxId after) {
     const SharedReader::After behind{after, std::nullopt};
@@ -276,7 +272,7 @@ Task<Result<Outcome>> SharedJournal::do_outcome(Ticket ticket) {
   co_return co_await outcome_between(start().txid, known, read, ticket);
 }
 
-Task<Result<void>> SharedJournal::do_close() {
+Task<Result<void>> SharedJournal::close() {
   tasks_.clear();
   if (!reign_) co_return ok();
   const Turns::Turn turn = co_await removing_.take();

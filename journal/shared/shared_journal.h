@@ -55,20 +55,18 @@ class SharedJournal final : public Journal {
   }
 
   kj::Promise<Result<kj::Own<JournalWriter>>> become_writer(WriterClaim claim) override;
-  kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override {
-    return do_read_after(after);
-  }
+  Task<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
   // kRefused: not the writer.
-  kj::Promise<Result<void>> purge(TxId upto) override { return do_purge(upto); }
+  Task<Result<void>> purge(TxId upto) override;
   bool is_full() override { return reign_ && !reign_->over() && reign_->log().is_full(); }
   kj::Promise<void> lend_reserve() override {
     if (!is_full()) return kj::READY_NOW;
     return reign_->log().lend_reserve();
   }
-  kj::Promise<Result<Outcome>> outcome(Ticket ticket) override { return do_outcome(ticket); }
-  kj::Promise<Result<LogPosition>> newest_end() override { return do_newest_end(); }
-  kj::Promise<Result<void>> close() override { return do_close(); }
-  kj::Promise<Result<void>> refresh() override { return do_refresh(); }
+  Task<Result<Outcome>> outcome(Ticket ticket) override;
+  Task<Result<LogPosition>> newest_end() override;
+  Task<Result<void>> close() override;
+  Task<Result<void>> refresh() override;
 
   // From now on a purge goes no further than `limit` says.
   using PurgeLimit = std::function<Task<Result<TxId>>()>;
@@ -76,16 +74,9 @@ class SharedJournal final : public Journal {
 
  private:
   void judge_mount(const MountEntry& mount);
-  Task<Result<kj::Own<JournalWriter>>> do_become_writer(WriterClaim claim);
-  Task<Result<kj::Own<FrameReader>>> do_read_after(LogPosition after);
-  Task<Result<void>> do_refresh();
-  Task<Result<void>> do_purge(TxId upto);
   Task<Result<void>> remove_up_to(TxId upto);
   Task<void> tidy();
-  Task<Result<Outcome>> do_outcome(Ticket ticket);
   Task<Result<LogPosition>> committed_now();
-  Task<Result<LogPosition>> do_newest_end();
-  Task<Result<void>> do_close();
 
   Seams seams_;
   kj::Own<SharedDirectory> shared_;

@@ -36,7 +36,7 @@ SharedReader::SharedReader(SharedDirectory& shared, std::shared_ptr<SharedReign>
       given_(after.txid),
       epoch_(after.epoch) {}
 
-Task<Result<std::vector<FrameView>>> SharedReader::do_next() {
+Task<Result<std::vector<FrameView>>> SharedReader::next() {
   for (int attempt = 1;; ++attempt) {
     auto frames = co_await try_next();
     if (frames) co_return kj::mv(frames);

@@ -36,7 +36,7 @@ class SharedReader final : public FrameReader {
   };
   SharedReader(SharedDirectory& shared, std::shared_ptr<SharedReign> reign, After after);
 
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+  Task<Result<std::vector<FrameView>>> next() override;
 
  private:
   // A segment, or the part of it that belongs to the log.
@@ -56,7 +56,6 @@ class SharedReader final : public FrameReader {
     bool was_quiet = false;  // the last look has found few frames, or none
   };
 
-  Task<Result<std::vector<FrameView>>> do_next();
   Task<Result<std::vector<FrameView>>> try_next();
   std::vector<FrameView> take_committed();
   Task<Result<bool>> read_source();

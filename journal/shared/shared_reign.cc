@@ -27,7 +27,7 @@ SharedReign::SharedReign(SharedDirectory& shared, kj::Own<SharedEpochFile> file,
   ending_ = kj::mv(ending.fulfiller);
   when_over_ = ending.promise.fork();
   auto on_failure = [this](Error&& error) {
-    return kj::Promise<Result<void>>(settle(fail(std::move(error)))).ignoreResult();
+    return settle(fail(std::move(error))).ignoreResult();
   };
   log_failure_ = log_->when_failed().then(kj::mv(on_failure)).eagerlyEvaluate(nullptr);
 }
@@ -73,13 +73,13 @@ Task<Result<void>> SharedReign::look() {
   co_return ok();
 }
 
-Task<Result<void>> SharedReign::do_announce() {
+Task<Result<void>> SharedReign::announce() {
   if (over_) co_return fail(*over_);
   auto announced = co_await file_->announce(log_->committed());
   co_return co_await settle(std::move(announced));
 }
 
-Task<Result<void>> SharedReign::do_move_start(LogPosition start) {
+Task<Result<void>> SharedReign::move_start(LogPosition start) {
   if (over_) co_return fail(*over_);
   auto moved = co_await file_->move_start(start);
   co_return co_await settle(std::move(moved));
@@ -104,13 +104,13 @@ Task<void> SharedReign::keep_announcing(std::chrono::nanoseconds period) {
     if (log_->committed() != before && clock.now() < due) continue;
     due = clock.now() + period;
     if (log_->committed() != record().committed) {
-      auto announced = co_await do_announce();
+      auto announced = co_await announce();
       (void)announced;  // an error is in over()
     }
   }
 }
 
-Task<Result<void>> SharedReign::do_close() {
+Task<Result<void>> SharedReign::close() {
   watch_ = nullptr;
   end_hold();
   Result<void> closed = co_await log_->close();

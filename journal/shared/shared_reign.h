@@ -44,9 +44,9 @@ class SharedReign final : public CommitGate {
   // acknowledged.
   kj::Promise<Result<void>> may_commit() override { return look(); }
   // Makes committed() known to readers.
-  kj::Promise<Result<void>> announce() { return do_announce(); }
+  Task<Result<void>> announce();
   // Notes durably that the log begins at `start`. To be called before anything below is removed.
-  kj::Promise<Result<void>> move_start(LogPosition start) { return do_move_start(start); }
+  Task<Result<void>> move_start(LogPosition start);
   // From now on looks for a newer epoch, and holds by that. It announces what is committed when
   // commits pause, and after `period` at the latest. `released`: all older holds are over.
   void watch(std::chrono::nanoseconds period, bool released = false);
@@ -55,13 +55,10 @@ class SharedReign final : public CommitGate {
   void end_hold() {
     if (hold_) hold_->end();
   }
-  kj::Promise<Result<void>> close() { return do_close(); }
+  Task<Result<void>> close();
 
  private:
   Task<Result<void>> look();
-  Task<Result<void>> do_announce();
-  Task<Result<void>> do_move_start(LogPosition start);
-  Task<Result<void>> do_close();
   Task<void> keep_announcing(std::chrono::nanoseconds period);
   Task<Result<void>> settle(Result<void> result);
   void end(const Error& error);

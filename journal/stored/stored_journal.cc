@@ -97,7 +97,7 @@ Task<Result<kj::Own<FrameReader>>> StoredJournal::read_behind_state(LogPosition 
 kj::Promise<Result<void>> StoredJournal::purge(TxId upto) {
   if (keeper_ == nullptr)
     return Result<void>(fail(ErrorCode::kNotActive, "only the writer purges the log"));
-  return kj::Promise<Result<void>>(keeper_->purge(upto)).attach(std::shared_ptr(keeper_));
+  return keeper_->purge(upto).attach(std::shared_ptr(keeper_));
 }
 
 Task<Result<Outcome>> StoredJournal::find_outcome(Ticket ticket) {

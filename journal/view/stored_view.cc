@@ -105,7 +105,7 @@ kj::Promise<Result<kj::Own<FrameReader>>> StoredSource::read_after(LogPosition a
 }
 
 kj::Promise<Result<bool>> StoredSource::refresh() {
-  return kj::Promise<Result<bool>>(catch_up_if_unchanged(*log_)).then([this](Result<bool>&& fresh) {
+  return catch_up_if_unchanged(*log_).then([this](Result<bool>&& fresh) {
     take_snapshot();
     return std::move(fresh);
   });

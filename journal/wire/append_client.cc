@@ -45,7 +45,7 @@ kj::Promise<Result<void>> AppendClient::restart(const LogStart& start) {
 
 kj::Promise<Result<void>> AppendClient::until_stored(LogPosition prev, LogPosition end) {
   return unless_silent(seams_.clock, *channel_, patience_,
-                       kj::Promise<Result<void>>(receive_answer(prev, end)),
+                       receive_answer(prev, end),
                        fmt::format("appending on {}", channel_->peer()));
 }
 

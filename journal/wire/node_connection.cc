@@ -109,7 +109,7 @@ NodeConnection::NodeConnection(Seams seams, OpenedConnection connection,
 
 kj::Promise<Result<wire::Answer>> NodeConnection::ask_for_answer(wire::Request request) {
   return unless_silent(seams_.clock, *channel_, patience_,
-                       kj::Promise<Result<wire::Answer>>(do_ask(std::move(request))),
+                       do_ask(std::move(request)),
                        fmt::format("asking {}", channel_->peer()));
 }
 

@@ -17,7 +17,7 @@ Task<Error> when_stalled(Clock& clock, const StreamChannel& channel,
     // run_out() wakes eight times, which thousands of idle connections cannot afford.
     const bool was_busy = is_busy();
     kj::Promise<void> period =
-        was_busy ? kj::Promise<void>(run_out(clock, patience)) : at_tick_within(clock, patience);
+        was_busy ? run_out(clock, patience) : at_tick_within(clock, patience);
     co_await kj::mv(period);
     const bool busy = was_busy && is_busy();
     // Own heartbeats go out whether or not the rest of a message comes.

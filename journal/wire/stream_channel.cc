@@ -220,7 +220,7 @@ void StreamChannel::flush() {
   // No coroutine: its frame is too large for the allocator's quick path.
   try {  // as in receive()
     kj::Promise<void> writing = bytes > kWriteBytesMax
-                                    ? kj::Promise<void>(write_in_steps())
+                                    ? write_in_steps()
                                     : stream_->write(kj::arrayPtr(pieces_.data(), pieces_.size()));
     tasks_.add(writing.then([this, bytes] { on_written(bytes); }, kj::cp(on_broken)));
   } catch (const kj::Exception& error) {

@@ -56,7 +56,7 @@ Result<void> LoopReplica::set_names(const std::vector<std::string>& writers,
 
 Result<void> LoopReplica::set_roles(const PeerRoles& roles) {
   return ask<void>("set_roles", [&]() -> kj::Promise<Result<void>> {
-    return kj::Promise<void>(replica_->set_roles(roles)).then([] { return ok(); });
+    return replica_->set_roles(roles).then([] { return ok(); });
   });
 }
 

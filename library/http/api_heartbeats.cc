@@ -24,7 +24,7 @@ Task<ApiResponse> ApiHeartbeats::send_during(kj::Promise<ApiResponse> running, H
   for (std::uint32_t left = request.heartbeats; left > 0 && !response; --left) {
     kj::Promise<bool> due =
         clock.after(std::exchange(pause, request.heartbeat_interval)).then([this, route] {
-          return kj::Promise<bool>(is_at_work(route));
+          return is_at_work(route);
         });
     const bool sends = co_await due.exclusiveJoin(ended.addBranch().then([] { return false; }));
     if (!sends) continue;

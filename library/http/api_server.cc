@@ -145,7 +145,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     HttpStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
     if (!peer.is_admitted) stream.end_after_response();
     kj::Promise<void> serving =
-        kj::Promise<void>(converse(peer, stream)).catch_([](kj::Exception&&) {});
+        converse(peer, stream).catch_([](kj::Exception&&) {});
     if (!peer.is_admitted) serving = serving.exclusiveJoin(clock_.after(std::chrono::seconds(1)));
     co_await kj::mv(serving);
     if (!peer.is_admitted) --all_.refusing;
@@ -491,7 +491,7 @@ void ApiServer::set_roles(const PeerRoles& roles) {
   std::ignore = loop_.ask<void>([&]() -> kj::Promise<Result<void>> {
     if (!shared_->port) return ok();
     shared_->port->tell_all<OnThread>([roles](OnThread& part) { part.set_roles(roles); });
-    return kj::Promise<void>(shared_->port->when_all_have_heard()).then([] { return ok(); });
+    return shared_->port->when_all_have_heard().then([] { return ok(); });
   });
 }
 
@@ -523,7 +523,7 @@ std::string ApiServer::metrics() const {
 void ApiServer::stop() {
   std::ignore = loop_.ask<void>([this]() -> kj::Promise<Result<void>> {
     if (!shared_->port) return ok();
-    return kj::Promise<void>(shared_->port->stop()).then([this] {
+    return shared_->port->stop().then([this] {
       shared_->port.reset();
       shared_->limits.reset();
       return ok();

@@ -159,7 +159,7 @@ std::uint64_t ChangeFinder::add(ChangeWait wait) {
   else
     tasks_.add(admit(number, wait.wanted));
   if (!std::exchange(has_rounds_, true))
-    tasks_.add(kj::Promise<void>(run_rounds()).exclusiveJoin(check_freshness()));
+    tasks_.add(run_rounds().exclusiveJoin(check_freshness()));
   return number;
 }
 

@@ -29,7 +29,7 @@ void StateChecks::begin(const CheckpointMark& mark, FrozenState frozen, HostImag
                         bool votes) {
   own_.pending = frozen.point.position.txid;
   votes_are_missing_ = votes;
-  work_ = kj::Promise<void>(check(mark.maker == options_.name, votes, std::move(frozen), images))
+  work_ = check(mark.maker == options_.name, votes, std::move(frozen), images)
               .eagerlyEvaluate(&task_failed);
 }
 

@@ -26,7 +26,7 @@ class KnownAddressesTest : public ::testing::Test {
 
   // The first address, the error, or "late".
   std::string find(std::chrono::nanoseconds patience = std::chrono::microseconds(1)) {
-    auto finding = kj::Promise<Found>(known_.find("j1")).then([](Found&& found) {
+    auto finding = known_.find("j1").then([](Found&& found) {
       return found ? found->front() : found.error().text();
     });
     return world_.wait(finding.exclusiveJoin(

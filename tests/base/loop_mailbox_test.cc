@@ -92,11 +92,11 @@ Task<void> post_and_spin(LoopMailbox& mailbox, bool& stop) {
 TEST_P(LoopMailboxTest, gives_posts_their_turn_between_yields) {
   bool stop = false;
   std::thread thread([&] { mailbox_.post([&] { stop = true; }); });
-  mailbox_.run_until(kj::Promise<void>(post_and_spin(mailbox_, stop)));
+  mailbox_.run_until(post_and_spin(mailbox_, stop));
   thread.join();
   stop = false;
   std::thread second([&] { mailbox_.post([&] { stop = true; }); });
-  kj::Promise<void>(post_and_spin(mailbox_, stop)).wait(io_.waitScope);
+  post_and_spin(mailbox_, stop).wait(io_.waitScope);
   second.join();
 }
 
@@ -108,7 +108,7 @@ TEST_P(LoopMailboxTest, gives_eval_last_its_turn_between_yields) {
                      .afterDelay(10 * kj::SECONDS)
                      .then([&] { stop = true; })
                      .eagerlyEvaluate(nullptr);
-  mailbox_.run_until(kj::Promise<void>(post_and_spin(mailbox_, stop)));
+  mailbox_.run_until(post_and_spin(mailbox_, stop));
   EXPECT_TRUE(has_run);
 }
 

@@ -78,7 +78,7 @@ Task<std::string> say_hello(Network& network) {
 
 TEST(RealNetwork, connects_to_a_listener) {
   RealSeams real;
-  EXPECT_EQ(real.mailbox().run_until(kj::Promise<std::string>(say_hello(real.seams().network))),
+  EXPECT_EQ(real.mailbox().run_until(say_hello(real.seams().network)),
             "hello");
 }
 
@@ -101,7 +101,7 @@ Task<std::pair<bool, bool>> both_ends_are_kept_alive(Network& network) {
 TEST(RealNetwork, asks_idle_peers_whether_they_are_there) {
   RealSeams real;
   const auto [client, server] = real.mailbox().run_until(
-      kj::Promise<std::pair<bool, bool>>(both_ends_are_kept_alive(real.seams().network)));
+      both_ends_are_kept_alive(real.seams().network));
   EXPECT_TRUE(client);
   EXPECT_TRUE(server);
 }

@@ -38,7 +38,7 @@ class TroubledWorld {
  private:
   SimNetwork& network() { return world_.network(); }
   void start(const std::string& name) {
-    tasks_[name].add(name == "b" ? kj::Promise<void>(serve()) : kj::Promise<void>(talk(name)));
+    tasks_[name].add(name == "b" ? kj::Promise<void>(serve()) : talk(name));
   }
   void stop(const std::string& name) {
     tasks_[name].clear();

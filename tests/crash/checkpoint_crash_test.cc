@@ -27,13 +27,7 @@ class CheckpointScenario : public CrashScenario {
     options_.image_chunk_bytes = 4096;
   }
 
-  kj::Promise<Result<void>> setup(SimWorld& world) override { return do_setup(world); }
-  kj::Promise<Result<void>> run(SimWorld& world) override { return do_run(world); }
-  kj::Promise<Result<void>> check(SimWorld& world) override { return do_check(world); }
-  kj::Promise<Result<void>> recover(SimWorld& world) override { return do_recover(world); }
-
- private:
-  Task<Result<void>> do_setup(SimWorld& world) {
+  Task<Result<void>> setup(SimWorld& world) override {
     world.disk().add_directory(ReplicaProcess::kHome);
     ReplicaProcess process(world, options_, record_);
     CO_TRY(co_await process.start());
@@ -43,7 +37,7 @@ class CheckpointScenario : public CrashScenario {
     co_return adopt(process, record_);
   }
 
-  Task<Result<void>> do_run(SimWorld& world) {
+  Task<Result<void>> run(SimWorld& world) override {
     ReplicaProcess process(world, options_, record_);
     CO_TRY(co_await process.start());
     CO_TRY(co_await work_and_checkpoint(world, process, record_));
@@ -51,13 +45,7 @@ class CheckpointScenario : public CrashScenario {
     co_return co_await process.stop();
   }
 
-  Task<Result<void>> do_recover(SimWorld& world) {
-    SubmissionRecord record = record_;
-    ReplicaProcess process(world, options_, record);
-    co_return co_await process.start();
-  }
-
-  Task<Result<void>> do_check(SimWorld& world) {
+  Task<Result<void>> check(SimWorld& world) override {
     SubmissionRecord record = record_;
     record.drop_open();
     std::vector<DigestLedger::Entry> state;
@@ -74,6 +62,13 @@ class CheckpointScenario : public CrashScenario {
     co_return ok();
   }
 
+  Task<Result<void>> recover(SimWorld& world) override {
+    SubmissionRecord record = record_;
+    ReplicaProcess process(world, options_, record);
+    co_return co_await process.start();
+  }
+
+ private:
   static Result<void> adopt(const ReplicaProcess& process, SubmissionRecord& record) {
     const std::string wrong = record.reconcile(process.ledger().entries());
     if (!wrong.empty()) return fail(ErrorCode::kDamaged, wrong);

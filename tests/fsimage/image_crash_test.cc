@@ -10,31 +10,14 @@ namespace {
 
 class ImageCrashScenario : public CrashScenario {
  public:
-  kj::Promise<Result<void>> setup(SimWorld& world) override { return do_setup(world); }
-  kj::Promise<Result<void>> run(SimWorld& world) override { return do_run(world); }
-  kj::Promise<Result<void>> check(SimWorld& world) override { return do_check(world); }
-  kj::Promise<Result<void>> recover(SimWorld& world) override { return do_recover(world); }
-
- private:
-  static Task<Result<kj::Own<ImageDirectory>>> open(SimWorld& world) {
-    CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory,
-                        co_await world.disk().open_directory(std::string(kDirectory)));
-    co_return co_await ImageDirectory::open(world.seams(), kj::mv(directory), kNamespace);
-  }
-  Task<Result<void>> save(ImageDirectory& images, std::uint64_t txid) {
-    CO_TRY(co_await images.save(point_at(txid), [this](ImageSink& sink) { state_.declare(sink); },
-                                {.chunk_bytes = 256}));
-    newest_ = txid;
-    co_return ok();
-  }
-
-  Task<Result<void>> do_setup(SimWorld& world) {
+  Task<Result<void>> setup(SimWorld& world) override {
     world.disk().add_directory(std::string(kDirectory));
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images, co_await open(world));
     CO_TRY(co_await save(*images, 3));
     co_return co_await save(*images, 5);
   }
-  Task<Result<void>> do_run(SimWorld& world) {
+
+  Task<Result<void>> run(SimWorld& world) override {
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images, co_await open(world));
     CO_TRY(co_await save(*images, 7));
     CO_TRY(co_await images->retain(2));
@@ -43,33 +26,9 @@ class ImageCrashScenario : public CrashScenario {
     CO_TRY(co_await save(*images, 9));
     co_return co_await take_over(world, *images, 11);
   }
-  // As a node does from the replica beside it, and again after a lost answer (R120).
-  Task<Result<void>> take_over(SimWorld& world, ImageDirectory& images, std::uint64_t txid) {
-    CO_ASSIGN_OR_RETURN(auto directory, co_await world.disk().create_directory("/replica"));
-    CO_ASSIGN_OR_RETURN(
-        auto replica, co_await ImageDirectory::open(world.seams(), kj::mv(directory), kNamespace));
-    const ImagePoint point = point_at(txid);
-    const std::function<void(ImageSink&)> declare = [this](ImageSink& sink) {
-      state_.declare(sink);
-    };
-    const SaveOptions options;
-    CO_TRY(co_await replica->save(point, declare, options));
-    const std::string path = "/replica/" + image_name(TxId{txid});
-    for (int time = 0; time < 2; ++time) {
-      CO_TRY(co_await images.adopt(point.position, Digest{}, path, options.pace));
-      newest_ = txid;
-    }
-    CO_TRY(co_await replica->retain(1, TxId(), &images));
-    co_return ok();
-  }
-  Task<Result<void>> do_recover(SimWorld& world) {
-    Result<kj::Own<ImageDirectory>> images = co_await open(world);
-    if (!images) co_return fail(images.error());
-    co_return ok();
-  }
 
   // Each file with an image's name is a complete image, and the newest acknowledged image exists.
-  Task<Result<void>> do_check(SimWorld& world) {
+  Task<Result<void>> check(SimWorld& world) override {
     CO_ASSIGN_OR_RETURN(kj::Own<ImageDirectory> images, co_await open(world));
     bool has_newest = false;
     for (const ImageInfo& image : images->images()) {
@@ -89,6 +48,44 @@ class ImageCrashScenario : public CrashScenario {
     co_return ok();
   }
 
+  Task<Result<void>> recover(SimWorld& world) override {
+    Result<kj::Own<ImageDirectory>> images = co_await open(world);
+    if (!images) co_return fail(images.error());
+    co_return ok();
+  }
+
+ private:
+  static Task<Result<kj::Own<ImageDirectory>>> open(SimWorld& world) {
+    CO_ASSIGN_OR_RETURN(kj::Own<Directory> directory,
+                        co_await world.disk().open_directory(std::string(kDirectory)));
+    co_return co_await ImageDirectory::open(world.seams(), kj::mv(directory), kNamespace);
+  }
+  Task<Result<void>> save(ImageDirectory& images, std::uint64_t txid) {
+    CO_TRY(co_await images.save(point_at(txid), [this](ImageSink& sink) { state_.declare(sink); },
+                                {.chunk_bytes = 256}));
+    newest_ = txid;
+    co_return ok();
+  }
+
+  // As a node does from the replica beside it, and again after a lost answer (R120).
+  Task<Result<void>> take_over(SimWorld& world, ImageDirectory& images, std::uint64_t txid) {
+    CO_ASSIGN_OR_RETURN(auto directory, co_await world.disk().create_directory("/replica"));
+    CO_ASSIGN_OR_RETURN(
+        auto replica, co_await ImageDirectory::open(world.seams(), kj::mv(directory), kNamespace));
+    const ImagePoint point = point_at(txid);
+    const std::function<void(ImageSink&)> declare = [this](ImageSink& sink) {
+      state_.declare(sink);
+    };
+    const SaveOptions options;
+    CO_TRY(co_await replica->save(point, declare, options));
+    const std::string path = "/replica/" + image_name(TxId{txid});
+    for (int time = 0; time < 2; ++time) {
+      CO_TRY(co_await images.adopt(point.position, Digest{}, path, options.pace));
+      newest_ = txid;
+    }
+    CO_TRY(co_await replica->retain(1, TxId(), &images));
+    co_return ok();
+  }
   const SampleState state_ = small_state();
   std::uint64_t newest_ = 0;
 };

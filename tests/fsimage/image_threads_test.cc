@@ -62,7 +62,7 @@ TEST_F(ImageThreads, give_the_same_bytes_as_the_simulation) {
   for (const unsigned workers : {1u, 2u, 5u}) {
     RealSeams real({.worker_threads = workers});
     const auto digest = real.mailbox().run_until(
-        kj::Promise<Result<Digest>>(save_and_load(real.seams(), directory_.path(), large_)));
+        save_and_load(real.seams(), directory_.path(), large_));
     ASSERT_TRUE(digest) << digest.error().text();
     EXPECT_EQ(*digest, expected);
     EXPECT_EQ(real_bytes(), simulated_);
@@ -72,7 +72,7 @@ TEST_F(ImageThreads, give_the_same_bytes_as_the_simulation) {
 TEST_F(ImageThreads, a_dropped_save_waits_for_its_threads) {
   for (int i = 0; i < 20; ++i) {
     RealSeams real({.worker_threads = 3});
-    auto save = kj::Promise<Result<Digest>>(save_and_load(real.seams(), directory_.path(), large_));
+    auto save = save_and_load(real.seams(), directory_.path(), large_);
     real.mailbox().run_until(real.seams().clock.after(std::chrono::microseconds(300 * i)));
   }
 }

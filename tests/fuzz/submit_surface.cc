@@ -57,7 +57,7 @@ class FuzzedPeer {
     const auto ignore = [](kj::Exception&&) {};
     if (!bytes.empty())
       tasks_.add(pipe_.ends[0]->write(bytes.data(), bytes.size()).catch_(kj::cp(ignore)));
-    tasks_.add(kj::Promise<void>(drop_what_comes(*pipe_.ends[0])).catch_(kj::cp(ignore)));
+    tasks_.add(drop_what_comes(*pipe_.ends[0]).catch_(kj::cp(ignore)));
   }
   ~FuzzedPeer() noexcept {}
 
@@ -123,7 +123,7 @@ void play_submitter(Bytes bytes) {
   thread.hear(kSeedStanding, {});
   FuzzedPeer peer(bytes);
   auto session = std::make_shared<SubmitSession>(thread, peer.take_stream());
-  kj::Promise<void> running = kj::Promise<Error>(session->run({}, [] { return false; }))
+  kj::Promise<void> running = session->run({}, [] { return false; })
                                   .ignoreResult()
                                   .eagerlyEvaluate(nullptr);
   for (bool has_answered = true; has_answered;) {

@@ -69,7 +69,7 @@ void write_reused(const std::string& rm, const std::string& data) {
   const std::vector<SegmentName> segments = survey(wait(directory->list())).segments;
   std::ifstream oldest(journal + "/" + file_name(segments.front()), std::ios::binary);
   std::string old(std::istreambuf_iterator<char>(oldest), {});
-  wait(kj::Promise<Result<void>>(move_to_reused_file(*directory, file_name(segments.back()), old)));
+  wait(move_to_reused_file(*directory, file_name(segments.back()), old));
 }
 
 // An image of a schema that Varve does not know, with a compressed section.

@@ -271,7 +271,7 @@ TEST_F(PoisonOnQuorumTest, the_skip_survives_kills_at_every_moment) {
   for (int step = 0; !other_.running(); ++step) {
     ASSERT_LT(step, 1000);
     {
-      auto starting = kj::Promise<Result<void>>(other_.start_task()).eagerlyEvaluate(nullptr);
+      auto starting = other_.start_task().eagerlyEvaluate(nullptr);
       cluster_.world().run_for(std::chrono::microseconds(50 * step));
     }
     if (!other_.running()) {

@@ -213,7 +213,7 @@ class CutTakeOverTest : public ReplicaCoreTest {
     cut_off("rm2", {3});
     const auto began = world().clock().now();
     std::optional<std::chrono::nanoseconds> took;
-    auto leading = kj::Promise<Result<Epoch>>(b_.core().lead())
+    auto leading = b_.core().lead()
                        .then([&](Result<Epoch>&& epoch) {
                          if (epoch) took = world().clock().now() - began;
                        })
@@ -264,7 +264,7 @@ TEST_F(CutTakeOverTest, that_reads_the_frames_of_a_successor_fails_and_follows) 
     for (int frames = 0; frames < 20; ++frames) commit(c_, 20);
     ASSERT_TRUE(c_.step_down());
     slow.resume();
-    auto leading = kj::Promise<Result<Epoch>>(b_.core().lead()).eagerlyEvaluate(nullptr);
+    auto leading = b_.core().lead().eagerlyEvaluate(nullptr);
     world().run_for(microseconds(200) * step);
     slow.suspend();
     lead(c_);

@@ -256,7 +256,7 @@ class ConfirmedState : public ::testing::Test {
     checks_.begin(CheckpointMark{"rm2"}, std::move(frozen), images_);
     standby_.applied = TxId{4};
     hear(seconds(1));
-    confirming_ = kj::Promise<Result<void>>(checks_.confirm())
+    confirming_ = checks_.confirm()
                       .then([this](Result<void>&& result) { confirmed_ = std::move(result); })
                       .eagerlyEvaluate(nullptr);
   }

@@ -53,10 +53,6 @@ class HangingDiskTest : public ::testing::Test {
   T wait(kj::Promise<T> promise) {
     return real_.mailbox().run_until(kj::mv(promise));
   }
-  template <typename T>
-  T wait(Task<T> task) {
-    return wait(kj::Promise<T>(kj::mv(task)));
-  }
   void pass(std::chrono::nanoseconds time) { real_.mailbox().run_until(seams_.clock.after(time)); }
 
   JournalUrl url(const std::string& journal) const {

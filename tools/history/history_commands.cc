@@ -111,7 +111,7 @@ BrowserPages::BrowserPages(const Viewer& viewer, HistoryPlace place, LinkedState
 kj::Promise<PageService::Answer> BrowserPages::answer(std::string path, std::string query) {
   if (!begins_with_secret(path, root_)) return Answer{.code = 403, .body = host_advice() + "\n"};
   if (path == root_) return Answer{200, "text/html; charset=utf-8", browser_html()};
-  return kj::Promise<Result<std::string>>(page(path.substr(root_.size()), std::move(query)))
+  return page(path.substr(root_.size()), std::move(query))
       .then([](Result<std::string> made) { return answer_of(std::move(made)); });
 }
 

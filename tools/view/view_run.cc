@@ -55,7 +55,7 @@ int view_into(int descriptor, const ViewRun& run, const ViewWork& view, LoopMail
   ViewOptions options = run.options;
   Viewer viewer(seams, options, out, problems);
   if (run.xml) viewer.print_through(xml);
-  const auto range = loop.run_until(kj::Promise<Result<void>>(times_to_txids(viewer, options)));
+  const auto range = loop.run_until(times_to_txids(viewer, options));
   if (range)
     loop.run_until(kj::Promise<void>(view(viewer)));
   else

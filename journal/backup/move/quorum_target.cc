@@ -73,12 +73,23 @@ class QuorumTarget final : public JournalTarget {
                                          LogPosition source_end) override {
     return do_begin(epoch, writer, source_end);
   }
-  kj::Promise<Result<void>> append(std::vector<FramePtr> frames) override {
-    return do_append(std::move(frames));
+  Task<Result<void>> append(std::vector<FramePtr> frames) override {
+    const LogPosition end = frames.back()->header().position();
+    CO_TRY(co_await send(at_, std::move(frames), end.txid));
+    at_ = end;
+    co_return ok();
   }
-  kj::Promise<Result<void>> finish(std::vector<FramePtr> frames) override {
-    return do_finish(std::move(frames));
+
+  Task<Result<void>> finish(std::vector<FramePtr> frames) override {
+    if (owes_image_) CO_TRY(co_await send_owed_image());
+    const LogPosition end = frames.back()->header().position();
+    CO_TRY(co_await send(at_, std::move(frames), at_.txid));
+    at_ = end;
+    const Result<void> told = co_await send(at_, {}, at_.txid);
+    // All copies have the frames, so a replica that has waited may lead already.
+    co_return !told && told.error().code() == ErrorCode::kFenced ? ok() : told;
   }
+
   kj::Promise<Result<void>> close() override { return Result<void>(); }
   LocalLog* log() override { return nullptr; }
 
@@ -149,23 +160,6 @@ class QuorumTarget final : public JournalTarget {
     for (const Result<void>& one : sent)
       if (!one) co_return fail(one.error());
     co_return ok();
-  }
-
-  Task<Result<void>> do_append(std::vector<FramePtr> frames) {
-    const LogPosition end = frames.back()->header().position();
-    CO_TRY(co_await send(at_, std::move(frames), end.txid));
-    at_ = end;
-    co_return ok();
-  }
-
-  Task<Result<void>> do_finish(std::vector<FramePtr> frames) {
-    if (owes_image_) CO_TRY(co_await send_owed_image());
-    const LogPosition end = frames.back()->header().position();
-    CO_TRY(co_await send(at_, std::move(frames), at_.txid));
-    at_ = end;
-    const Result<void> told = co_await send(at_, {}, at_.txid);
-    // All copies have the frames, so a replica that has waited may lead already.
-    co_return !told && told.error().code() == ErrorCode::kFenced ? ok() : told;
   }
 
   Seams seams_;

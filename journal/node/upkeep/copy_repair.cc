@@ -141,10 +141,7 @@ class StreamedSegment final : public FrameReader {
   StreamedSegment(kj::Own<FrameStream> stream, TxId last) : stream_(kj::mv(stream)), last_(last) {}
   ~StreamedSegment() noexcept(false) override {}
 
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
-
- private:
-  Task<Result<std::vector<FrameView>>> do_next() {
+  Task<Result<std::vector<FrameView>>> next() override {
     std::vector<FrameView> views;
     while (views.empty() && stream_->position().txid < last_) {
       CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream_->next());
@@ -154,6 +151,7 @@ class StreamedSegment final : public FrameReader {
     co_return views;
   }
 
+ private:
   kj::Own<FrameStream> stream_;
   TxId last_;
 };

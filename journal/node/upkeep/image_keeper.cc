@@ -244,7 +244,7 @@ Task<void> ImageKeeper::look_for_disputes() {
 
 kj::Promise<Result<void>> ImageKeeper::cover(LogStart start) {
   auto paf = kj::newPromiseAndFulfiller<Result<void>>();
-  tasks_.add(kj::Promise<Result<void>>(do_cover(std::move(start)))
+  tasks_.add(do_cover(std::move(start))
                  .then([done = kj::mv(paf.fulfiller)](Result<void>&& covered) mutable {
                    done->fulfill(kj::mv(covered));
                  }));

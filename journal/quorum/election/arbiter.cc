@@ -135,7 +135,7 @@ Task<Result<BallotFinding>> Arbiter::earlier_verdict(Ballot ballot, Error refusa
 }
 
 kj::Promise<void> Arbiter::note_when_late(const Ballot& ballot) {
-  return kj::Promise<void>(run_out(seams_.clock, kArbiterIsLate))
+  return run_out(seams_.clock, kArbiterIsLate)
       .then([this, ballot] {
         note(ballot,
              fail(ErrorCode::kBusy, fmt::format("no answer within {} s", kArbiterIsLate.count())));

@@ -28,7 +28,7 @@ void QuorumReader::begin_with(const std::string& address) {
       static_cast<std::size_t>(std::ranges::find(addresses, address) - addresses.begin());
 }
 
-Task<Result<std::vector<FrameView>>> QuorumReader::do_next() {
+Task<Result<std::vector<FrameView>>> QuorumReader::next() {
   std::size_t idle = 0;
   const auto until = seams_.clock.now() + options_.open_patience;
   while (at_.txid < members_.known_committed()) {

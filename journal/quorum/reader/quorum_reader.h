@@ -31,7 +31,7 @@ class QuorumReader final : public FrameReader {
   ~QuorumReader() noexcept(false) override {}
 
   // Up to what is known to be committed; no frames when the reader has reached that.
-  kj::Promise<Result<std::vector<FrameView>>> next() override { return do_next(); }
+  Task<Result<std::vector<FrameView>>> next() override;
   // Waits for frames.
   Task<Result<std::vector<FrameView>>> follow();
 
@@ -48,7 +48,6 @@ class QuorumReader final : public FrameReader {
   std::uint64_t changes_of_member() const { return changes_; }
 
  private:
-  Task<Result<std::vector<FrameView>>> do_next();
   Task<Result<void>> ensure_stream(std::chrono::nanoseconds until);
   Task<Result<std::vector<FrameView>>> take(bool wait);
   Task<void> leave(Error why);

@@ -387,7 +387,7 @@ void QuorumWriter::signal_idle() {
   }
 }
 
-Task<Result<void>> QuorumWriter::do_close() {
+Task<Result<void>> QuorumWriter::close() {
   hold_->end();
   if (!pending_.empty()) {
     auto paf = kj::newPromiseAndFulfiller<void>();

@@ -178,7 +178,7 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
     schema_ = schema;
     framer_.set_schema(schema);
   }
-  kj::Promise<Result<void>> close() override { return do_close(); }
+  Task<Result<void>> close() override;
 
   // See ConfigurationChanges.
   Task<Result<void>> change(wire::ChangeRequest request) {
@@ -246,7 +246,6 @@ class QuorumWriter final : public JournalWriter, private ReplicatedLog, private 
   void help_late_frame();
   void heed_election();
   void signal_idle();
-  Task<Result<void>> do_close();
 
   Seams seams_;
   const JournalIdentity journal_;

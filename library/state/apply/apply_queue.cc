@@ -58,7 +58,7 @@ bool ApplyQueue::soon_applied() const {
 void ApplyQueue::start() {
   if (running_ || waiting_.empty()) return;
   running_ = true;
-  task_ = kj::Promise<void>(run()).eagerlyEvaluate(&task_failed);
+  task_ = run().eagerlyEvaluate(&task_failed);
 }
 
 Task<void> ApplyQueue::run() {

@@ -35,7 +35,7 @@ void MapUpkeep::on_change() {
   most_bytes_ = std::max(most_bytes_, bytes_of_state(usage));
   if (is_running_ || (usage.old_bytes == 0 && !has_shrunk(usage))) return;
   is_running_ = true;
-  running_ = kj::Promise<void>(run()).eagerlyEvaluate(nullptr);
+  running_ = run().eagerlyEvaluate(nullptr);
 }
 
 Task<void> MapUpkeep::run() {

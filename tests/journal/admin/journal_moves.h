@@ -54,8 +54,7 @@ class JournalMoves {
     bool done = false;
     {
       kj::Promise<void> moving =
-          kj::Promise<Result<Transferred>>(
-              move_journal(cluster.client(), std::move(from), std::move(to), options_, watcher))
+          move_journal(cluster.client(), std::move(from), std::move(to), options_, watcher)
               .then([&](Result<Transferred>&& moved) { done = moved.has_value(); });
       world().wait(moving.exclusiveJoin(world().clock().after(time)));
     }

@@ -205,7 +205,7 @@ TEST(SharedMove, closes_its_source_when_a_leader_drops_the_record_of_an_earlier_
           .value();
   const LogPosition end = world.wait(home->fence(*target)).value();
   delay_next_folder("/epoch_", seconds(2));
-  auto reigning = kj::Promise<Result<void>>(moving.become_writer()).eagerlyEvaluate(nullptr);
+  auto reigning = moving.become_writer().eagerlyEvaluate(nullptr);
   world.run_for(seconds(1));
   ASSERT_FALSE(world.wait(home->leave_for(*target, end, {})));
   target = nullptr;

@@ -26,7 +26,7 @@ class QuorumFollowerTest : public ::testing::Test {
       kj::Promise<bool> idle =
           cluster_.world().clock().after(std::chrono::minutes(1)).then([] { return false; });
       kj::Promise<bool> more =
-          kj::Promise<Result<std::vector<FrameView>>>(follower_.next()).then([this](auto&& frames) {
+          follower_.next().then([this](auto&& frames) {
             if (!frames) return frames.error().code() == ErrorCode::kIo;
             for (const FrameView& frame : *frames) {
               EXPECT_EQ(frame.header->first(), seen_.next());

@@ -21,7 +21,7 @@ TEST_F(ImageStreamTest, a_slow_reader_does_not_count_as_stalled) {
   auto pipe = kj::newTwoWayPipe();
   StreamChannel channel(kj::mv(pipe.ends[0]), "the reader");
   bool stalled = false;
-  const auto guard = kj::Promise<Error>(when_stalled(world_.clock(), channel, kPatience))
+  const auto guard = when_stalled(world_.clock(), channel, kPatience)
                          .then([&stalled](const Error&) { stalled = true; })
                          .eagerlyEvaluate(nullptr);
   kj::Promise<Result<void>> sending = send_file(world_.clock(), channel, *file, image.size(), {});

@@ -19,9 +19,9 @@ class StallGuardTest : public ::testing::Test {
  protected:
   StallGuardTest() {
     tasks_.add(
-        kj::Promise<Result<StreamMessage>>(channel_.receive()).then([](Result<StreamMessage>&&) {
+        channel_.receive().then([](Result<StreamMessage>&&) {
         }));
-    tasks_.add(kj::Promise<Error>(when_stalled(world_.clock(), channel_, kPatience))
+    tasks_.add(when_stalled(world_.clock(), channel_, kPatience)
                    .then([this](Error&& error) { ended_ = error; }));
   }
   ~StallGuardTest() noexcept override {}
@@ -123,7 +123,7 @@ TEST(BusyLoop, does_not_hold_up_heartbeats) {
   int beats = 0;
   bool stop = false;
   const auto beating =
-      kj::Promise<void>(beat(real.seams().clock, beats, stop)).eagerlyEvaluate(nullptr);
+      beat(real.seams().clock, beats, stop).eagerlyEvaluate(nullptr);
   real.mailbox().run_until(messages.send_until(stop));
   EXPECT_EQ(beats, 5);
   EXPECT_FALSE(messages.given_up());

@@ -106,7 +106,7 @@ LogPosition latest_start(const Logs& logs) {
 void check_reader(ClusterLife& life, const Logs& logs, QuorumReader& reader,
                   const LogPosition& frame) {
   std::optional<Error> ended;
-  kj::Promise<void> reading = kj::Promise<Error>(read_to_an_error(reader)).then([&](Error&& error) {
+  kj::Promise<void> reading = read_to_an_error(reader).then([&](Error&& error) {
     ended = std::move(error);
   });
   life.world.wait(reading.exclusiveJoin(life.world.clock().after(std::chrono::seconds(60))));

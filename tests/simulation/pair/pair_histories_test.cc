@@ -416,7 +416,7 @@ TEST_F(TwoMachines, history_7_an_operator_removes_the_copy_that_wins) {
   set_arbiter_away(1, true);
   separate();
   Tasks orders;
-  orders.add(kj::Promise<Result<void>>(remove(2, true)).ignoreResult());
+  orders.add(remove(2, true).ignoreResult());
   ASSERT_TRUE(until([this] { return leader() == 2; }));
   work(seconds(6));
   EXPECT_TRUE(has_ballot(configuration_at(1)));
@@ -428,7 +428,7 @@ TEST_F(TwoMachines, history_7_a_third_voter_comes_while_the_other_copy_wins) {
   start_node(kSpare);
   network().block("rm1", "n3");
   Tasks orders;
-  orders.add(kj::Promise<Result<void>>(add(kSpare)).ignoreResult());
+  orders.add(add(kSpare).ignoreResult());
   ASSERT_TRUE(until([this] { return configuration_at(2).members.size() == 3; }));
   work(milliseconds(100));
   set_arbiter_away(1, true);

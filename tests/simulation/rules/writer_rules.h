@@ -44,7 +44,7 @@ class WriterRules : public ::testing::Test {
   }
   void begin() {
     writer_ = kj::heap<QuorumWriter>(world_.machine("rm1").seams(), reign_, options_);
-    tasks_.add(kj::Promise<Result<void>>(writer_->begin()).then([](Result<void>&&) {}));
+    tasks_.add(writer_->begin().then([](Result<void>&&) {}));
     pass();
   }
   void pass(std::chrono::nanoseconds time = std::chrono::milliseconds(20)) { world_.run_for(time); }
@@ -66,7 +66,7 @@ class WriterRules : public ::testing::Test {
   void remove(unsigned number) { change({wire::RemoveMember{{number, 1}}}); }
   void change(wire::ChangeRequest request) {
     tasks_.add(
-        kj::Promise<Result<void>>(writer_->change(std::move(request))).then([](Result<void>&&) {}));
+        writer_->change(std::move(request)).then([](Result<void>&&) {}));
     pass();
   }
   std::size_t members() const { return writer_->configuration().members.size(); }

@@ -74,7 +74,7 @@ TEST_F(ThreeVoters, a_configuration_stands_at_the_txid_that_it_names) {
   options_.roll.age_max = std::chrono::hours(1);
   const Seams jumping{clock, seams.disk, seams.network, seams.random, seams.workers, seams.log};
   writer_ = kj::heap<QuorumWriter>(jumping, reign_, options_);
-  tasks_.add(kj::Promise<Result<void>>(writer_->begin()).then([](Result<void>&&) {}));
+  tasks_.add(writer_->begin().then([](Result<void>&&) {}));
   for (unsigned look = 1; look <= 4; ++look) {
     append();
     prove({1, 2, 3});
@@ -82,7 +82,7 @@ TEST_F(ThreeVoters, a_configuration_stands_at_the_txid_that_it_names) {
     request.change = wire::AddMember{Uuid{look, 9}, "nobody" + std::to_string(look) + ":8485"};
     clock.jump_at(static_cast<int>(look));
     tasks_.add(
-        kj::Promise<Result<void>>(writer_->change(std::move(request))).then([](Result<void>&&) {}));
+        writer_->change(std::move(request)).then([](Result<void>&&) {}));
     pass();
     EXPECT_EQ(members(), 3 + look);
     EXPECT_EQ(writer_->configuration().txid, writer_->end().txid)

@@ -61,7 +61,7 @@ class Process : private Disk {
   // The call ends with the process.
   template <typename Work>
   void call(Work work) {
-    calls_.add(kj::Promise<void>(see_to(kj::mv(work))));
+    calls_.add(see_to(kj::mv(work)));
   }
   // Damage that the simulation has not done is a false alarm.
   void met(const Error& error);

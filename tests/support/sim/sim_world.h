@@ -48,10 +48,6 @@ class SimWorld {
   T wait(kj::Promise<T> promise) {
     return promise.wait(scope_);
   }
-  template <typename T>
-  T wait(Task<T> task) {
-    return kj::Promise<T>(kj::mv(task)).wait(scope_);
-  }
   // Lets virtual time pass.
   void run_for(std::chrono::nanoseconds time) { clock_.after(time).wait(scope_); }
   // Runs what can run without time passing.

@@ -42,10 +42,6 @@ class JournalCommandTest : public ::testing::Test {
   }
 
   template <typename T>
-  T wait(Task<T> task) {
-    return real_.mailbox().run_until(kj::Promise<T>(kj::mv(task)));
-  }
-  template <typename T>
   T wait(kj::Promise<T> promise) {
     return real_.mailbox().run_until(kj::mv(promise));
   }

@@ -46,7 +46,7 @@ class SharedToolsTest : public SharedFixture {
                        [this](Task<void> working) { world_.wait(kj::mv(working)); });
   }
   kj::Promise<void> take_over(int process) {
-    return kj::Promise<Result<kj::Own<JournalWriter>>>(stand(process))
+    return stand(process)
         .then([this, process](Result<kj::Own<JournalWriter>>&& writer) {
           ASSERT_TRUE(writer) << writer.error().text();
           at(process).writer = kj::mv(*writer);
