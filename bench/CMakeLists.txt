@@ -3,24 +3,15 @@
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The limits of the machine.
-foreach(limit append append_io fanout)
+foreach(limit append_io fanout)
   add_executable(limit_${limit} limits/${limit}.cpp)
   target_link_libraries(limit_${limit} PRIVATE PkgConfig::xxhash Threads::Threads)
 endforeach()
 target_link_libraries(limit_fanout PRIVATE OpenSSL::SSL)
 add_executable(limit_tls_echo limits/tls_echo.cc)
 target_link_libraries(limit_tls_echo PRIVATE varve_flags OpenSSL::SSL)
-add_library(limit_steps MODULE limits/steps.cpp)
-set_target_properties(limit_steps PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # Other stores that do the same work.
-find_package(leveldb REQUIRED)
-# Debian's RocksDBConfig needs packages that only its own build needs.
-find_library(VARVE_ROCKSDB rocksdb REQUIRED)
-add_executable(peer_leveldb peers/leveldb_writes.cc)
-target_link_libraries(peer_leveldb PRIVATE varve_flags leveldb::leveldb Threads::Threads)
-add_executable(peer_rocksdb peers/rocksdb_writes.cc)
-target_link_libraries(peer_rocksdb PRIVATE varve_flags ${VARVE_ROCKSDB} Threads::Threads)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_etcd peers/etcd_puts.cc peers/etcd_connection.cc)
 target_link_libraries(peer_etcd
@@ -33,7 +24,7 @@ target_link_libraries(peer_http PRIVATE varve_flags OpenSSL::SSL)
 add_executable(peer_fleet peers/fleet.cc)
 target_link_libraries(peer_fleet PRIVATE varve_flags OpenSSL::SSL fmt::fmt Threads::Threads)
 add_dependencies(peer_fleet fleet_manager)
-set_target_properties(churn_server file_tree skips_bench width_maps width_service
+set_target_properties(churn_server file_tree width_maps width_service
   PROPERTIES EXCLUDE_FROM_ALL OFF)
 find_library(VARVE_ZOOKEEPER zookeeper_mt REQUIRED)
 add_executable(peer_zookeeper peers/zookeeper_sets.cc)
@@ -41,5 +32,5 @@ target_compile_definitions(peer_zookeeper PRIVATE THREADED)  # declares the sync
 target_link_libraries(peer_zookeeper PRIVATE varve_flags ${VARVE_ZOOKEEPER} Threads::Threads)
 # The precompiled headers would make them need KJ.
 set_target_properties(
-  limit_tls_echo peer_leveldb peer_rocksdb peer_etcd peer_etcd_workers peer_http peer_zookeeper
-  peer_fleet PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  limit_tls_echo peer_etcd peer_etcd_workers peer_http peer_zookeeper peer_fleet
+  PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)

@@ -232,6 +232,6 @@ def churn(bench: Any) -> None:
                               ("1,000 clients wait for one answer", waiting)):
                 own, *other = (run(bench, build, size, rounds) for build in builds)
                 rows.append(row_of(name, own, None, other[0].peak if other else None))
-            bench.tables.append((
+            bench.add_table(
                 ("story, MiB", "rule", "peak", "bound", "left", "Valkey's peak", "--beside"), rows,
-                [f"The size is {size} times the usual one, and the rounds are {rounds} times."]))
+                [f"The size is {size} times the usual one, and the rounds are {rounds} times."])

@@ -64,10 +64,9 @@ class Comparison:
             figures = in_turns([functools.partial(part, bench, tls) for part in parts], bench.pairs)
         self.turns = [dict(ChainMap(*turn)) for turn in zip(*figures, strict=True)]
         self.etcd = f"etcd {self.turns[0].get('etcd version', '')}"
+        self.bench = bench
         self.rows: list[Row] = []
         bench.runs.append({"command": [part.__name__ for part in parts], "figures": self.turns})
-        titles = ("what", "Varve", "beside", "its figure", "ratio", "spread", "goal")
-        bench.tables.append((titles, self.rows, [f"Turns: {bench.pairs}."]))
 
     def values(self, key: str) -> list[float]:
         return [turn[key] for turn in self.turns if key in turn]
@@ -89,3 +88,8 @@ class Comparison:
         value = max(self.values(key))
         goal = verdict(f"at most {most:g}" if most else "none", value <= most)
         self.rows.append((what, shown(value), "", "", "", "", goal))
+
+    def finish(self) -> None:
+        """Prints the table. Call it after the last row."""
+        titles = ("what", "Varve", "beside", "its figure", "ratio", "spread", "goal")
+        self.bench.add_table(titles, self.rows, [f"Turns: {self.bench.pairs}."])

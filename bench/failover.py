@@ -1,32 +1,16 @@
-"""Measures how long nobody can write after the member that leads was killed: Varve, etcd, ZooKeeper.
-
-All have three members on loopback. Of etcd and ZooKeeper the leader dies, of Varve the active
-resource manager. The time ends with the first write that a survivor has answered.
-"""
-import contextlib
+"""Single writes to etcd and ZooKeeper, by which service.py finds the end of a failover."""
 import http.client
 import itertools
 import socket
-import statistics
 import struct
-import threading
-import time
 
-from peers.clusters import HOST, MEMBERS, ClusterFailed, Etcd, ZooKeeper
-
-KILLS = 20
-QUIET_S = 1.5  # between a restart and the next kill
-PAUSE_S = 0.001  # between two attempts
-# Of one attempt. A write that a member takes while nobody leads is lost, and etcd would answer it
-# only after seven seconds.
-ATTEMPT_S = 0.1
-PATIENCE_S = 30
+from peers.clusters import HOST, Etcd, ZooKeeper
 
 
 class EtcdWriter:
     """Puts a key through etcd's gateway for JSON, over one connection."""
 
-    def __init__(self, port, timeout=ATTEMPT_S):
+    def __init__(self, port, timeout):
         self.connection = http.client.HTTPConnection(HOST, port, timeout=timeout)
 
     def write(self):
@@ -46,7 +30,7 @@ class ZooKeeperWriter:
     SET_DATA = 5
     ANY_VERSION = -1
 
-    def __init__(self, port, timeout=ATTEMPT_S):
+    def __init__(self, port, timeout):
         self.socket = socket.create_connection((HOST, port), timeout=timeout)
         self.numbers = itertools.count(1)
         self.send(struct.pack(">iqiqi", 0, 0, 30_000, 0, 16) + bytes(16))
@@ -81,85 +65,3 @@ class ZooKeeperWriter:
 
 
 WRITERS = {Etcd: EtcdWriter, ZooKeeper: ZooKeeperWriter}
-
-
-class Survivor(threading.Thread):
-    """Writes through one member again and again, until one write is answered."""
-
-    def __init__(self, make_writer, port, killed, done):
-        super().__init__(daemon=True)
-        self.make_writer, self.port, self.killed, self.done = make_writer, port, killed, done
-        self.seconds = None
-
-    def run(self):
-        while not self.done.is_set():
-            # An answer to a write from before the kill would prove nothing.
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                with contextlib.closing(self.make_writer(self.port)) as writer:
-                    while not self.done.is_set():
-                        if writer.write():
-                            self.seconds = time.monotonic() - self.killed
-                            self.done.set()
-                            return
-                        time.sleep(PAUSE_S)
-            time.sleep(PAUSE_S)
-
-
-def measure_kill(cluster):
-    dead = cluster.leader
-    member = cluster.members[dead]
-    killed = time.monotonic()
-    member.kill()
-    member.wait()
-    done = threading.Event()
-    survivors = [
-        Survivor(WRITERS[type(cluster)], cluster.client_ports[number], killed, done)
-        for number in range(MEMBERS) if number != dead
-    ]
-    for survivor in survivors:
-        survivor.start()
-    if not done.wait(PATIENCE_S):
-        raise ClusterFailed(f"{cluster.name} took no write for {PATIENCE_S} s")
-    time.sleep(0.01)
-    cluster.start(dead)
-    cluster.leader = cluster.wait_for_leader()
-    time.sleep(QUIET_S)
-    return min(s.seconds for s in survivors if s.seconds is not None)
-
-
-def measure_peer(bench, kind, kills):
-    with kind(bench.dir) as cluster:
-        time.sleep(QUIET_S)
-        times = sorted(1000 * measure_kill(cluster) for _ in range(kills))
-        version = cluster.version
-    bench.runs.append({"command": ["failover", kind.name], "figures": {"times_ms": times}})
-    return f"{kind.title} {version}", statistics.median(times), times[-1]
-
-
-def measure_varve(bench, nodes, kills):
-    figures = bench.varve("failover", "--dir", bench.fresh("failover"), "--nodes", nodes, "--kills",
-                          kills)
-    bench.drop("failover")
-    return figures
-
-
-def compare(bench, with_peers):
-    """The titles and rows of the table, and the lines below it."""
-    kills = 3 if bench.quick else KILLS
-    rows, lines = [], []
-    with bench.alone():
-        for nodes, title in (("embedded", "Varve, nodes in the replicas' processes"),
-                             ("apart", "Varve, nodes apart")):
-            figures = measure_varve(bench, nodes, kills)
-            rows.append((title, figures["median_ms"], figures["p99_ms"]))
-            steps = ", ".join(f"{name[3:-3].replace('_', ' ')} {value:.1f}"
-                              for name, value in figures.items() if name.startswith("to_"))
-            lines.append(f"{title}: one commit takes {figures['commit_ms']:.1f} ms; the steps in ms, "
-                         f"each named by its end: {steps}.")
-        for kind in (Etcd, ZooKeeper) if with_peers else ():
-            rows.append(measure_peer(bench, kind, kills))
-    fastest = rows[0][1]
-    titles = ("killed", "median ms", "worst ms", "median / Varve's")
-    shown = [(title, f"{median:.0f}", f"{worst:.0f}", f"{median / fastest:.1f}")
-             for title, median, worst in rows]
-    return titles, shown, lines

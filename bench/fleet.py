@@ -194,4 +194,4 @@ def fleet(bench: Any) -> None:
         finally:
             own.hosts.close()
     bench.drop("fleet")
-    bench.tables.append((("what", "Varve", "goal"), own.rows, ["One run."]))
+    bench.add_table(("what", "Varve", "goal"), own.rows, ["One run."])

@@ -1,7 +1,7 @@
 """Hosts in network namespaces, each with a replica and its embedded journal node. Root only.
 
 Their packets go through a process that delays and loses them (bench/load/packet_switch.h), and
-reach nothing else. bench/network.py and tests/process/network_faults use them.
+reach nothing else. tests/process/network_faults uses them.
 """
 import contextlib
 import glob
@@ -80,19 +80,14 @@ class Child:
 
 
 class Hosts:
-    """They count from 0. The leader submits `rate` transactions per second.
+    """They count from 0. The leader submits 100 transactions per second."""
 
-    With `loopback` all replicas are in one namespace, and no packet goes through the switch.
-    """
-
-    def __init__(self, program: str, directory: str, count: int = 3, *, rate: int = 100,
-                 payload: int = 256, loopback: bool = False) -> None:
+    def __init__(self, program: str, directory: str, count: int, *, payload: int) -> None:
         # varve-bench knows its hidden commands only under this name.
         self.program = ("bash", "-c", 'exec -a varve "$0" "$@"', program)
         self.directory = directory
-        self.load = ("--rate", rate, "--payload", payload)
+        self.load = ("--rate", 100, "--payload", payload)
         self.numbers = range(count)
-        self.loopback = loopback
         self.journal = f"quorum://{','.join(map(self.address, self.numbers))}/rm"
         self.replicas: dict[int, Child] = {}
         self.acknowledged_by_killed = 0
@@ -118,11 +113,11 @@ class Hosts:
                 child.kill()
 
     def address(self, host: int) -> str:
-        return f"127.0.0.1:{8485 + host}" if self.loopback else f"10.211.0.{host + 1}:8485"
+        return f"10.211.0.{host + 1}:8485"
 
     def on(self, host: int) -> list[str]:
         """The words before a command that make it run on this host."""
-        space = self.switch.order(f"space {0 if self.loopback else host}")["file"]
+        space = self.switch.order(f"space {host}")["file"]
         return ["nsenter", f"--net={space}", "--"]
 
     def shell(self, host: int, *commands: str) -> str:

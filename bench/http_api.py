@@ -92,3 +92,4 @@ def http(bench: Any) -> None:
     table.ratio("SIGKILL to the next write under that load, ms", "loaded", "without load", "idle",
                 "at most 1.1")
     table.worst("elections that no kill has caused", "elections", 0)
+    table.finish()

@@ -89,7 +89,7 @@ def measure_snapshots(bench: Any, clusters: Sequence[InJava]) -> None:
             if isinstance(cluster, kind)]
     titles = ("system", "writes/s", "a snapshot takes, s", "usual p99 ms", "p99 ms during it",
               "ratio", "spread", "goal")
-    bench.tables.append((titles, rows, [f"{bench.pairs} snapshots of {entries:,} entries each."]))
+    bench.add_table(titles, rows, [f"{bench.pairs} snapshots of {entries:,} entries each."])
 
 
 def measure_rates(bench: Any, kinds: Sequence[Any]) -> None:
@@ -97,7 +97,6 @@ def measure_rates(bench: Any, kinds: Sequence[Any]) -> None:
     titles = ("what", "clients", "in flight", "system", "per second", "spread", "p50 ms", "p99 ms",
               "Java's rate / this", "spread", "CPU µs per call", "goal")
     lines = [f"Each row has {bench.pairs} turns."]
-    bench.tables.append((titles, rows, lines))
     with certificates(bench) as directory:
         for tls, loads in ((None, PLAIN_LOADS), (directory, TLS_LOADS)):
             with contextlib.ExitStack() as running:
@@ -113,6 +112,7 @@ def measure_rates(bench: Any, kinds: Sequence[Any]) -> None:
                              f"TLS: {'; '.join(resting)}.")
                 if not tls:
                     measure_snapshots(bench, [one for one in clusters if isinstance(one, InJava)])
+    bench.add_table(titles, rows, lines)
 
 
 def measure_renewals(bench: Any) -> None:
@@ -137,8 +137,8 @@ def measure_renewals(bench: Any) -> None:
     ratio = statistics.median(ratios)
     row = (*(f"{statistics.median(one):,.0f}" for one in rates), f"{ratio:.2f}",
            span(ratios, "{:.2f}".format), verdict("at least 0.6", ratio >= 0.6))
-    bench.tables.append((("renewals/s in Java", "in C++", "ratio", "spread", "goal"), [row],
-                         [f"16 clients renew {keys:,} leases, with 64 calls in flight."]))
+    bench.add_table(("renewals/s in Java", "in C++", "ratio", "spread", "goal"), [row],
+                    [f"16 clients renew {keys:,} leases, with 64 calls in flight."])
 
 
 def measure_failovers(bench: Any, kinds: Sequence[Any]) -> None:
@@ -153,7 +153,7 @@ def measure_failovers(bench: Any, kinds: Sequence[Any]) -> None:
                          kind.title, *time_cells(measured[-1], measured[0])))
     titles = ("the leader gets", "timeout", "system", "failovers", "median ms", "spread",
               "median / Varve's")
-    bench.tables.append((titles, rows, ["From the signal to the answer of a client's next write."]))
+    bench.add_table(titles, rows, ["From the signal to the answer of a client's next write."])
 
 
 def java(bench: Any) -> None:

@@ -130,8 +130,8 @@ def namenode(bench: Any) -> None:
                 rows.append((what, f"{ours[key] / unit:,.2f}", f"{theirs[key] / unit:,.2f}",
                              f"{ratio:.2f}",
                              verdict(f"at most {most:g}", ratio <= most) if most else ""))
-        bench.tables.append((("what", title, beside, "ratio", "goal"), rows,
-                             [f"Varve holds {ours['inodes']:,} inodes."]))
+        bench.add_table(("what", title, beside, "ratio", "goal"), rows,
+                        [f"Varve holds {ours['inodes']:,} inodes."])
 
     files = bench.records or (10_000 if bench.quick else FILES)
     with measuring(bench):

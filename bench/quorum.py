@@ -2,7 +2,6 @@
 
 All do the same work: each has three members, and a write is durable on two of them.
 """
-import concurrent.futures
 import contextlib
 import functools
 import operator
@@ -11,7 +10,6 @@ import shutil
 import statistics
 import subprocess
 import sys
-import time
 
 import turns
 from peers.clusters import ClusterFailed, Etcd, ZooKeeper
@@ -26,7 +24,6 @@ PEER_IN_FLIGHT = (1, 64, 1000)
 ROUNDS = 3
 ATTEMPTS = 3
 WARMUP_S = 0.5
-STARTING_S = 3  # seconds until a cluster of Varve is under load
 TITLES = ("in flight", "system", "writes/s", "spread", "p50 ms", "p99 ms", "Varve's rate / this",
           "spread", "Varve's p50 / this")
 PROGRAMS = {"etcd": "etcd", "zookeeper": "java", "qjm": "mvn"}
@@ -46,7 +43,7 @@ def check_programs():
 def measure_by_turns(bench, start_fanout):
     """Varve and the limit. Varve's figures include all passes."""
     figures = {}
-    with contextlib.closing(start_fanout(bench, "fdatasync")) as fanout, \
+    with contextlib.closing(start_fanout(bench)) as fanout, \
             turns.Limit(bench, fanout) as limit, contextlib.ExitStack() as cluster:
         varve = None
         for inflight, count in TURNS.items():
@@ -192,7 +189,7 @@ def measure_tls_round(bench, start_fanout, pem):
     segment = turns.LARGE_SEGMENT // 2
     with contextlib.ExitStack() as stack:
         plain, secured = (
-            stack.enter_context(contextlib.closing(start_fanout(bench, "fdatasync", pem=file)))
+            stack.enter_context(contextlib.closing(start_fanout(bench, pem=file)))
             for file in (None, pem))
         players = {
             LIMIT: stack.enter_context(turns.Limit(bench, plain)),
@@ -220,71 +217,3 @@ def measure_tls(bench, start_fanout, short):
                       f"{short(turns.medians(passes, other)['rate'])}/s ({other}; "
                       f"the rounds' ratios are {spread})", turns.ratio(passes, system, other),
                       least and functools.partial(operator.le, least))
-
-
-def measure_follower(bench, short):
-    rate = 50_000
-    runs = [
-        bench.varve("cluster", "--dir", bench.fresh("cluster"), "--rate", rate, "--followers", 1,
-                    "--seconds", bench.seconds) for _ in range(min(bench.pairs, ROUNDS))
-    ]
-    p99 = statistics.median(run["follower_p99_us"] for run in runs)
-    bench.row(f"a follower sees a transaction after its commit, at {short(rate)}/s",
-              f"p99 {milliseconds(p99)} ms", "5 ms (wanted)", p99 / 5000, lambda ratio: ratio <= 1)
-
-
-def sequential_speed(bench, file, seconds=None):
-    """The disk's rate in bytes per second for one file that is synced after each MiB."""
-    figures = bench.run("limit_append", file, "dsync", f"{1 << 20}:1", seconds or bench.seconds)
-    return figures["MBps"] * 1e6
-
-
-def sequential_speed_beside(bench, load, file):
-    """The same rate while three nodes on this disk write the load."""
-    with concurrent.futures.ThreadPoolExecutor(1) as other:
-        loading = other.submit(bench.varve, "cluster", "--dir", bench.fresh("cluster"), *load,
-                               "--seconds", bench.seconds + 2 * STARTING_S)
-        time.sleep(STARTING_S)
-        speed = sequential_speed(bench, file)
-        loading.result()
-    return speed
-
-
-def measure_catching_up(bench, short, fill_file):
-    missed = (1 << 28) if bench.quick else (1 << 30)
-    load = ("--inflight", 1000, "--segment-bytes", 64 << 20, "--prepared-segments", 3)
-    file = os.path.join(bench.dir, "limit")
-    runs = []
-    for _ in range(min(bench.pairs, ROUNDS)):
-        figures = bench.varve("cluster", "--dir", bench.fresh("cluster"), *load, "--catch-up",
-                              missed, "--seconds", bench.seconds)
-        fill_file(file, 256 << 20)
-        idle, beside = sequential_speed(bench, file), sequential_speed_beside(bench, load, file)
-        runs.append((figures["catch_up_bytes_per_s"] / beside, figures, idle, beside))
-    os.remove(file)
-    ratio, figures, idle, beside = sorted(runs, key=lambda run: run[0])[len(runs) // 2]
-    bench.row(
-        f"a node that missed {short(missed)}B catches up, "
-        f"writing goes on at {short(figures['catch_up_ops_per_s'])}/s",
-        f"{short(figures['catch_up_bytes_per_s'])}B/s",
-        f"{short(beside)}B/s (one durable file, MiB by MiB, beside the same load; "
-        f"without it {short(idle)}B/s)",
-        ratio, lambda ratio: ratio >= 0.5)
-
-
-def measure_node_memory(bench, short):
-    for what, arguments, most in (("full load", ("--inflight", 16000), 64 << 20),
-                                  ("a transaction per second", ("--rate", 1), 16 << 20)):
-        figures = bench.varve("cluster", "--dir", bench.fresh("cluster"), *arguments, "--seconds",
-                              bench.seconds)
-        resident = max(figures[f"node{number}_rss_bytes"] for number in (1, 2, 3))
-        bench.row(f"memory of a journal node, {what}", f"{short(resident)}B",
-                  f"{short(most)}B (wanted)", resident / most, lambda ratio: ratio <= 1)
-
-
-def measure_rest(bench, short, fill_file):
-    """Measures following readers, a node that catches up, and memory."""
-    measure_follower(bench, short)
-    measure_catching_up(bench, short, fill_file)
-    measure_node_memory(bench, short)
-    bench.drop("cluster")

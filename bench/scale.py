@@ -179,7 +179,7 @@ def scale(bench: Any) -> None:
             ratio, most = ours[what] / beside, goals.get(what)
             rows.append((what, f"{ours[what]:,.2f}", f"{beside:,.2f}", f"{ratio:.2f}",
                          verdict(f"at most {most:g}", ratio <= most) if most else ""))
-        bench.tables.append((("what", "Varve", title, "ratio", "goal"), rows, [note]))
+        bench.add_table(("what", "Varve", title, "ratio", "goal"), rows, [note])
 
     records = bench.records or (20_000 if bench.quick else records_that_fit())
     tenth = max(records // 10, 1)

@@ -1,4 +1,4 @@
-"""Measures what new segments cost a quorum: in steady state, in bursts, and at a takeover."""
+"""Measures what new segments cost a quorum: in steady state, and in bursts."""
 import glob
 import os
 import statistics
@@ -116,15 +116,3 @@ def measure_steady_state(bench, short):
     measure_rolling(bench, short, "distinct transactions", "--distinct")
     # The worst case: nearly every frame repeats old sectors of a reused file (decision 7).
     measure_rolling(bench, short, "identical transactions")
-
-
-def measure_takeovers(bench):
-    for segment, kills in ((SEGMENT, 3 * bench.pairs), (1 << 30, 2 * bench.pairs)):
-        for when, flags in (("", ()), (", right after a roll", ("--after-roll",))):
-            figures = bench.varve("takeover", "--dir", bench.fresh("takeover"), "--kills", kills,
-                                  "--segment-bytes", segment, *flags)
-            bench.row(f"first commit of a new process, segments of {segment >> 20} MiB{when}",
-                      f"{figures['median_ms']:.1f} ms, worst {figures['worst_ms']:.1f}; one commit "
-                      f"{figures['commit_ms']:.2f}", "10 ms (wanted)", figures["median_ms"] / 10,
-                      lambda ratio: ratio <= 1)
-    bench.drop("takeover")

@@ -37,6 +37,7 @@ WARMUP_S = 0.3  # of each turn
 
 EQUAL_TIMEOUT_MS = 1000
 ATTEMPT_EVERY_S = 0.01
+# A write that a member takes while nobody leads is lost, and etcd answers it only after 7 s.
 ATTEMPT_S = 1.0
 PATIENCE_S = 60
 
@@ -201,7 +202,7 @@ def add_costs(bench: Any, systems: list[list[Figures]]) -> None:
                      verdict(f"at most {most}", echoes <= most) if has_goal else ""))
     titles = ("what", "clients", "in flight", "system", "all servers, µs", "the leader, µs",
               "leader / echo", "goal")
-    bench.tables.append((titles, rows, ["Processor time for each call."]))
+    bench.add_table(titles, rows, ["Processor time for each call."])
 
 
 def measure_rates(bench: Any, tls: str) -> None:
@@ -223,7 +224,7 @@ def measure_rates(bench: Any, tls: str) -> None:
                          verdict(f"at least {goal}", ratio >= goal) if goal else ""))
     titles = ("what", "clients", "in flight", "system", "per second", "spread", "p50 ms", "p99 ms",
               "Varve's rate / this", "spread", "goal")
-    bench.tables.append((titles, rows, [f"With TLS, in {bench.pairs} turns of {bench.seconds} s."]))
+    bench.add_table(titles, rows, [f"With TLS, in {bench.pairs} turns of {bench.seconds} s."])
     add_costs(bench, systems)
 
     rows = []
@@ -234,8 +235,8 @@ def measure_rates(bench: Any, tls: str) -> None:
         rows += [(str(clients), turns[0]["title"], f"{ms:.0f}", f"{ours_ms / ms:.2f}" if ms else "",
                   verdict("at most 0.5", ours_ms <= ms / 2))
                  for turns, ms in zip(others, others_ms, strict=True)]
-    bench.tables.append((("idle clients", "system", "ms of CPU a second", "Varve's / this", "goal"),
-                         rows, ["Of the three members together."]))
+    bench.add_table(("idle clients", "system", "ms of CPU a second", "Varve's / this", "goal"),
+                    rows, ["Of the three members together."])
 
 
 def measure_returns(bench: Any, tls: str) -> None:
@@ -260,8 +261,8 @@ def measure_returns(bench: Any, tls: str) -> None:
     row = (f"{clients:,} clients reach a returned replica", f"{median:.1f}",
            span(times_s, "{:.1f}".format),
            verdict(f"at most {RETURN_GOAL_S}", median <= RETURN_GOAL_S))
-    bench.tables.append((("what", "median s", "spread", "goal"), [row],
-                         [f"Each client writes once a second. A wait ends after {PATIENCE_S} s."]))
+    bench.add_table(("what", "median s", "spread", "goal"), [row],
+                    [f"Each client writes once a second. A wait ends after {PATIENCE_S} s."])
 
 
 def first_answer(cluster: Any, members: Sequence[int]) -> float:
@@ -340,7 +341,7 @@ def measure_freezes(bench: Any, tls: str) -> None:
                      goal))
     titles = ("timeout", "frozen leader", "freezes", "median ms", "spread", "median / Varve's",
               "goal")
-    bench.tables.append((titles, rows, ["From SIGSTOP to the answer of a client's next write."]))
+    bench.add_table(titles, rows, ["From SIGSTOP to the answer of a client's next write."])
 
 
 def measure_kills(bench: Any, tls: str) -> None:
@@ -375,7 +376,7 @@ def measure_kills(bench: Any, tls: str) -> None:
                      verdict("above 1", statistics.median(times_ms) > statistics.median(ours_ms))))
     titles = ("killed leader", "clients", "kills", "median ms", "spread", "median / Varve's",
               "goal")
-    bench.tables.append((titles, rows, ["From SIGKILL until these clients have written again."]))
+    bench.add_table(titles, rows, ["From SIGKILL until these clients have written again."])
 
 
 def service(bench: Any) -> None:
@@ -420,4 +421,4 @@ def lease(bench: Any) -> None:
                          f"{lease_ms:,} ms. Varve takes none below {LEASES_MS[0]} ms.")
                 break
     titles = ("lease", "elections", "writes/s", "spread", "slowest write, ms")
-    bench.tables.append((titles, rows, [found]))
+    bench.add_table(titles, rows, [found])

@@ -231,4 +231,4 @@ def threads(bench: Any) -> None:
     titles = ("port", "request", "connections, in flight", "io_threads", "per second here",
               "µs of each thread", "µs of all", "per second, computed", "loop / --beside",
               "all / --beside", "goal")
-    bench.tables.append((titles, rows, lines))
+    bench.add_table(titles, rows, lines)

@@ -161,3 +161,4 @@ def timers(bench: Any) -> None:
     table.ratio("memory for a timer, bytes", "leases", "a record", "records", "at most 2")
     table.ratio("commits/s without timers", "commits", "the other build", "other commits",
                 "at least 0.9")
+    table.finish()

@@ -29,14 +29,13 @@ class Player:
     """A load generator that measures once for each line of its input, and is idle otherwise."""
     keys = {}
 
-    def __init__(self, bench, command, **environment):
+    def __init__(self, bench, command):
         self.command = list(map(str, command))
         print("+", *self.command, file=sys.stderr, flush=True)
         self.turns = []
         bench.runs.append({"command": self.command, "figures": self.turns})
         self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        env={**os.environ, **environment}, text=True,
-                                        preexec_fn=end_with_parent)
+                                        text=True, preexec_fn=end_with_parent)
         self.turn(1)  # returns when the system is ready
 
     def __enter__(self):
@@ -66,18 +65,17 @@ class Limit(Player):
 
     def __init__(self, bench, fanout, *arguments):
         super().__init__(bench, [os.path.join(bench.build, "bin", "limit_fanout"), "cli",
-                                 fanout.ports, "--size", bench.payload, "--majority", "--turns",
-                                 *arguments])
+                                 fanout.ports, "--size", bench.payload, *arguments])
 
 
 class Varve(Player):
     keys = {"rate": "ops_per_s", "p50": "p50_us", "p99": "p99_us", "bytes_per_s": "bytes_per_s"}
 
-    def __init__(self, bench, name, *arguments, build=None, **environment):
+    def __init__(self, bench, name, *arguments):
         self.drop = lambda: bench.drop(name)
-        super().__init__(bench, [os.path.join(build or bench.build, "bin", "varve"), "bench",
+        super().__init__(bench, [os.path.join(bench.build, "bin", "varve"), "bench",
                                  "cluster", "--turns", "--dir", bench.fresh(name), "--payload",
-                                 bench.payload, *arguments], **environment)
+                                 bench.payload, *arguments])
 
     def __exit__(self, *_):
         super().__exit__()
@@ -108,10 +106,9 @@ class Varve(Player):
 class InOneSegment(Varve):
     """Nothing works in its background, where it would slow down the turns of the others."""
 
-    def __init__(self, bench, name, build=None, segment=LARGE_SEGMENT, more=(), **environment):
+    def __init__(self, bench, name, segment=LARGE_SEGMENT, more=()):
         self.segment = segment
-        super().__init__(bench, name, "--segment-bytes", segment, "--prepared-segments", 1, *more,
-                         build=build, **environment)
+        super().__init__(bench, name, "--segment-bytes", segment, "--prepared-segments", 1, *more)
         rest(bench, segment)
 
     def has_room(self, more=0):

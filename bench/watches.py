@@ -103,3 +103,4 @@ def watches(bench: Any) -> None:
                 "indexed-jobs load_ms", "without indexes", "jobs load_ms", "at most 3")
     table.ratio(f"a replica's memory when a reader has stalled for {stall_s(bench)} s, MiB", "late",
                 "the first third of that time", "early", "at most 1.1")
+    table.finish()

@@ -72,7 +72,7 @@ def width(bench: Any) -> None:
         usual, large = (measure(bench, scale, java) for scale in (1, FACTOR))
     bench.drop("width_classes")
     worst_first = sorted(large, key=lambda name: -ratio_of(large[name]))
-    bench.tables.append((
+    bench.add_table(
         ("what", "ms", "baseline", "ratio, usual size", "ratio", "growth", "MiB", "growth"),
         [row_of(name, usual[name], large[name]) for name in worst_first],
-        [f"Times are processor time at {FACTOR} times the usual size."]))
+        [f"Times are processor time at {FACTOR} times the usual size."])

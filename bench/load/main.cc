@@ -315,7 +315,7 @@ void add_network(CLI::App& app, Command& chosen) {
   command->add_option("--name", host->name)->required();
   command->add_option("--directory", host->directory)->required();
   command->add_option("--listen", host->listen)->required();
-  command->add_option("--rate", host->rate)->required();
+  command->add_option("--rate", host->rate)->check(CLI::PositiveNumber)->required();
   command->add_option("--payload", host->payload_bytes)->required();
   command->callback(
       [host, &chosen] { chosen = [host] { return exit_status_of(run_network_host(*host)); }; });

@@ -39,7 +39,6 @@ class NetworkHost {
   void begin_work(Replica& replica, Epoch epoch);
   void end_work();
   void print_status();
-  Result<void> measure_writes(double rate, double seconds);
   Result<void> measure_reads(unsigned threads, double seconds);
 
   const NetworkHostOptions& options_;
@@ -68,11 +67,10 @@ Result<void> NetworkHost::obey(const std::string& command) {
     print_status();
     return ok();
   }
-  int amount = 0;
-  if (double seconds = 0; replica_ && words >> amount >> seconds && amount > 0) {
-    if (verb == "write") return measure_writes(amount, seconds);
-    if (verb == "read") return measure_reads(static_cast<unsigned>(amount), seconds);
-  }
+  int threads = 0;
+  double seconds = 0;
+  if (replica_ && verb == "read" && words >> threads >> seconds && threads > 0)
+    return measure_reads(static_cast<unsigned>(threads), seconds);
   return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no command now", command));
 }
 
@@ -85,7 +83,7 @@ Result<void> NetworkHost::follow(const std::string& journal) {
   roles.name = options_.name;
   started_ = {};
   roles.active = [this, replica = started_.get_future().share()](const Reign& reign) {
-    if (options_.rate > 0) begin_work(*replica.get(), reign.epoch());
+    begin_work(*replica.get(), reign.epoch());
   };
   roles.standby = [this](const Error&) { end_work(); };
   ASSIGN_OR_RETURN(replica_, Replica::start(std::move(engine), std::move(roles), machine_));
@@ -122,19 +120,6 @@ void NetworkHost::print_status() {
     json.end_object();
     fmt::print("{}\n", json.whole());
   });
-}
-
-Result<void> NetworkHost::measure_writes(double rate, double seconds) {
-  constexpr double kSlowStartSeconds = 1;  // TCP opens its window
-  OpenLoop load(*replica_, rate, source_);
-  load.start();
-  const LoadFigures figures = measure(*replica_, load, kSlowStartSeconds, seconds);
-  TRY(load.finish());
-  BenchReport report;
-  report.add_rates(figures.operations, figures.frame_bytes, figures.seconds);
-  report.add_latencies(figures.latencies);
-  report.print(true);
-  return ok();
 }
 
 Result<void> NetworkHost::measure_reads(unsigned threads, double seconds) {

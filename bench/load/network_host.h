@@ -4,7 +4,6 @@
 //   format JOURNAL
 //   follow JOURNAL        starts the replica
 //   status                prints its role, and what it has acknowledged
-//   write RATE SECONDS    measures an open loop
 //   read THREADS SECONDS  measures view(Latest{})
 #pragma once
 
@@ -18,7 +17,7 @@ struct NetworkHostOptions {
   std::string name;
   std::string directory;  // its disk; the log is beside it
   std::string listen;     // host:port of its journal node, which asks for no certificates
-  double rate = 0;        // transactions per second whenever it leads; 0: none
+  double rate = 0;        // transactions per second whenever it leads
   unsigned payload_bytes = 0;
 };
 

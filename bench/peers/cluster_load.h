@@ -2,6 +2,8 @@
 // write.
 #pragma once
 
+#include <sys/resource.h>
+
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -10,11 +12,17 @@
 #include <thread>
 
 #include "bench/load/latency_histogram.h"
-#include "bench/peers/peer_load.h"
 
 namespace varve::peers {
 
 using Steady = std::chrono::steady_clock;
+
+inline double cpu_seconds() {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+         static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+}
 
 struct ClusterLoad {
   std::string host;
@@ -27,7 +35,6 @@ struct ClusterLoad {
   enum class Calls { kWrite, kRead, kFill, kIdle };  // kFill writes each key once
   Calls calls = Calls::kWrite;
   std::uint64_t keys = 100'000;
-  std::string read_key;      // the load reads this key, whatever its value is
   unsigned connections = 0;  // 0: the number with the best rate
   std::string tls;           // a directory with client.pem, client.key and authority.pem
 

@@ -140,11 +140,9 @@ void EtcdConnection::submit(Put& put) {
   char key[17];
   std::snprintf(key, sizeof key, "%016llx", static_cast<unsigned long long>(number));
   put.value.clear();
-  if (load_.read_key.empty()) {  // a value repeats its key
-    while (put.value.size() < load_.value_bytes) put.value += key;
-    put.value.resize(load_.value_bytes);
-  }
-  fill_message(put.message, load_.read_key.empty() ? key : load_.read_key, reads ? "" : put.value);
+  while (put.value.size() < load_.value_bytes) put.value += key;  // a value repeats its key
+  put.value.resize(load_.value_bytes);
+  fill_message(put.message, key, reads ? "" : put.value);
   put.answer.clear();
   put.sent_bytes = 0;
   put.status.clear();

@@ -60,10 +60,7 @@ ClusterLoad parse_with_options(int argc, char** argv) {
     const std::string option = argv[i];
     const std::string value = argv[i + 1];
     const int number = std::atoi(value.c_str());
-    if (option == "--read") {
-      load.calls = ClusterLoad::Calls::kRead;
-      load.read_key = value;
-    } else if (option == "--calls" && (value == "read" || value == "fill")) {
+    if (option == "--calls" && (value == "read" || value == "fill")) {
       load.calls = value == "read" ? ClusterLoad::Calls::kRead : ClusterLoad::Calls::kFill;
     } else if (option == "--calls" && value == "idle") {
       load.calls = ClusterLoad::Calls::kIdle;
