@@ -16,7 +16,7 @@ def watches_of(bench: Any) -> int:
 
 
 def stall_s(bench: Any) -> int:
-    return 3 if bench.quick else 60
+    return 6 if bench.quick else 60  # the warm-up takes a sixth, in whole seconds
 
 
 def watch_other_keys(bench: Any, clients: Child) -> None:
