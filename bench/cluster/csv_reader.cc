@@ -55,7 +55,7 @@ class CsvField {
   std::string text_;
 };
 
-tl::unexpected<Error> bad_csv(const std::string& what) {
+std::unexpected<Error> bad_csv(const std::string& what) {
   return fail(ErrorCode::kInvalidArgument, what);
 }
 

@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
+#include <boost/filesystem.hpp>
 #include <functional>
 #include <optional>
-#include <system_error>
 #include <utility>
 
 #include "base/real/real_seams.h"
@@ -68,8 +67,8 @@ Result<LocalArbiter> LocalArbiter::start(const std::string& kind, const std::str
     }
     if (!kind.empty() || server.error().code() != ErrorCode::kNotFound) return fail(server.error());
   }
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
+  boost::system::error_code error;
+  boost::filesystem::create_directories(directory, error);
   if (error) return fail(ErrorCode::kIo, "making " + directory + ": " + error.message());
   return LocalArbiter{"shared://" + directory, nullptr};
 }

@@ -6,8 +6,8 @@
 #include <kj/io.h>
 #include <sys/socket.h>
 
+#include <boost/filesystem.hpp>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <map>
 #include <set>
@@ -35,8 +35,8 @@ std::string installed_server(const std::string& name) {
 }
 
 Result<void> need_server_file(const std::string& path) {
-  std::error_code error;
-  if (std::filesystem::exists(path, error)) return ok();
+  boost::system::error_code error;
+  if (boost::filesystem::exists(path, error)) return ok();
   return fail(ErrorCode::kNotFound, "there is no " + path + ": scripts/setup --stores installs it");
 }
 
@@ -52,10 +52,10 @@ Result<SubprocessOptions> java_server(const std::string& class_path, const std::
 
 bool listens_beyond_loopback(pid_t process) {
   std::set<std::string> descriptors;
-  std::error_code error;
-  std::filesystem::directory_iterator entry(fmt::format("/proc/{}/fd", process), error);
-  for (std::error_code gone; !error && entry != end(entry); entry.increment(error))
-    descriptors.insert(std::filesystem::read_symlink(*entry, gone));
+  boost::system::error_code error;
+  boost::filesystem::directory_iterator entry(fmt::format("/proc/{}/fd", process), error);
+  for (boost::system::error_code gone; !error && entry != end(entry); entry.increment(error))
+    descriptors.insert(boost::filesystem::read_symlink(entry->path(), gone).string());
   for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
     std::ifstream sockets(table);
     for (std::string line; std::getline(sockets, line);) {
@@ -92,8 +92,8 @@ class LoopbackStoreServer final : public StoreServer {
 
   Result<void> erase() override {
     kill();
-    std::error_code error;
-    std::filesystem::remove_all(directory_ + "/data", error);
+    boost::system::error_code error;
+    boost::filesystem::remove_all(directory_ + "/data", error);
     if (error) return fail(ErrorCode::kIo, "erasing " + directory_ + ": " + error.message());
     return make_folder("data");
   }
@@ -118,8 +118,8 @@ class LoopbackStoreServer final : public StoreServer {
   std::string log_path() const { return directory_ + "/server.log"; }
 
   Result<void> make_folder(const std::string& name) const {
-    std::error_code error;
-    std::filesystem::create_directories(directory_ + "/" + name, error);
+    boost::system::error_code error;
+    boost::filesystem::create_directories(directory_ + "/" + name, error);
     if (error) return fail(ErrorCode::kIo, "making " + directory_ + ": " + error.message());
     return ok();
   }

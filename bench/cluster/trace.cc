@@ -113,8 +113,8 @@ class TraceParser {
     return task;
   }
 
-  tl::unexpected<Error> wrong(std::string_view what,
-                              ErrorCode code = ErrorCode::kInvalidArgument) const {
+  std::unexpected<Error> wrong(std::string_view what,
+                               ErrorCode code = ErrorCode::kInvalidArgument) const {
     return fail(code,
                 fmt::format("reading the trace {}: line {}: {}", file_name_, csv_.line(), what));
   }

@@ -240,7 +240,8 @@ class ServiceHost {
     words >> verb;
     if (verb == "start" && !service_ && !options_.directory.empty()) return start();
     if (verb == "status" && service_) return print_status();
-    if (verb == "checkpoint" && service_) return service_->replica().checkpoint().map([](TxId) {});
+    if (verb == "checkpoint" && service_)
+      return service_->replica().checkpoint().transform([](TxId) {});
     if (verb == "count" && !clients_.empty()) return print_count();
     if (verb == "end" && pace_) return std::exchange(pace_, nullptr)->end();
     if (verb == "digits" || verb == "bytes") {

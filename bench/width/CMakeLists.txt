@@ -7,3 +7,4 @@ foreach(program maps service)
   set_target_properties(width_${program} PROPERTIES
     DISABLE_PRECOMPILE_HEADERS ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()
+target_link_libraries(width_service PRIVATE Boost::filesystem)

@@ -7,9 +7,9 @@
 //   width_service send PROFILE ROUTE SHAPE BYTES TIMES            prints its processor time
 //   width_service read JOURNAL FROM COUNT                         with a LogReader
 //   width_service explain|replay|report|serve ...                 the commands of varve::history
+#include <boost/filesystem.hpp>
 #include <cstdint>
 #include <exception>
-#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <semaphore>
@@ -93,7 +93,8 @@ void fill(const Words& words) {
   Options options;
   options.journal = words[1];
   options.create_if_missing = true;
-  if (options.journal.starts_with("zk:")) options.image_directory = std::filesystem::absolute("zk");
+  if (options.journal.starts_with("zk:"))
+    options.image_directory = boost::filesystem::absolute("zk").string();
   options.checkpoint_transactions = options.checkpoint_log_bytes = 0;
   const auto engine = must(Engine::open(options, state));
   put_jobs(words, [&](const auto& edit, const auto& done) { engine->submit(edit, done); });
