@@ -1,14 +1,14 @@
 package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 /** A second build that declares no version changes no acknowledged state. */
 public class ChangedProgramTest extends World {
@@ -18,7 +18,7 @@ public class ChangedProgramTest extends World {
 
   private String refusalOf(String build, StateMachine machine) {
     VarveException error = assertThrows(VarveException.class, () -> startBuild(build, machine));
-    assertEquals(error.getMessage(), ErrorCode.REFUSED, error.errorCode());
+    assertEquals(ErrorCode.REFUSED, error.errorCode(), error.getMessage());
     return error.getMessage();
   }
 
@@ -45,7 +45,7 @@ public class ChangedProgramTest extends World {
     replica.close();
     String refusal = refusalOf("2", new Jobs("paused"));
     expect("\"jobs\"", refusal);
-    assertEquals(refusal, -1, refusal.indexOf("\"audit\""));
+    assertEquals(-1, refusal.indexOf("\"audit\""), refusal);
     write(startBuild("3", new Jobs("waiting")), "y");
   }
 

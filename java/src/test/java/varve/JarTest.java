@@ -1,8 +1,8 @@
 package varve;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.File;
 import java.lang.reflect.InvocationTargetException;
@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.util.Arrays;
 import java.util.stream.Collectors;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 /** The jar as other builds use it. */
 public class JarTest extends World {
@@ -29,7 +29,7 @@ public class JarTest extends World {
         runJava(
             "--module-path", jars("varve|slf4j-api"), "--add-modules", "varve", "-cp", example,
             "Alone", path("data").toString());
-    assertEquals(said, "added; waiting", said.trim().replaceAll("(?s).*\n", ""));
+    assertEquals("added; waiting", said.trim().replaceAll("(?s).*\n", ""), said);
     said = runJava("--module-path", jars("varve|slf4j-api"), "--describe-module", "varve");
     expect("\nrequires org.slf4j", said);
   }

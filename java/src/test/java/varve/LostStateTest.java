@@ -1,9 +1,9 @@
 package varve;
 
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertNotNull;
-import static org.junit.Assert.assertNull;
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.ImmutableList;
@@ -37,7 +37,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,8 +106,8 @@ public class LostStateTest extends World {
   @Test
   public void aConstantPassesInEachKindOfField() throws Exception {
     for (Object value : constants()) {
-      assertNull(value.getClass().getName(), new WithField(_ -> value).mistake());
-      assertNull(value.getClass().getName(), mistakeOfStatic(value));
+      assertNull(new WithField(_ -> value).mistake(), value.getClass().getName());
+      assertNull(mistakeOfStatic(value), value.getClass().getName());
     }
   }
 
@@ -123,8 +123,8 @@ public class LostStateTest extends World {
             Map.of("a", new AtomicLong()), new Object[] {counter}, new AuditLogger(),
             (Supplier<Long>) () -> counter.last++, Collections.newSetFromMap(new HashMap<>()),
             new Jobs(), new Jobs().jobs)) {
-      assertNotNull(value.getClass().getName(), new WithField(_ -> value).mistake());
-      assertNotNull(value.getClass().getName(), mistakeOfStatic(value));
+      assertNotNull(new WithField(_ -> value).mistake(), value.getClass().getName());
+      assertNotNull(mistakeOfStatic(value), value.getClass().getName());
     }
   }
 
@@ -134,7 +134,7 @@ public class LostStateTest extends World {
         List.of(
             new Gson(), new SecureRandom(), new ReentrantLock(), bytes("a"), new String[] {"a"},
             Arrays.asList("a"), new HashSet<>(List.of("a")), new HashMap<>(Map.of(1, 2)))) {
-      assertNull(value.getClass().getName(), mistakeOfStatic(value));
+      assertNull(mistakeOfStatic(value), value.getClass().getName());
     }
     assertNotNull(new WithField(_ -> new long[] {1}).mistake());
     assertNotNull(new WithField(_ -> Arrays.asList(1)).mistake());

@@ -2,10 +2,10 @@ package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toList;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertFalse;
-import static org.junit.Assert.assertThrows;
-import static org.junit.Assert.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,8 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.Test;
-import org.junit.function.ThrowingRunnable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** The jar agrees with the manual. Another test compares the manual with the C++ headers. */
 public class ManualTest extends World {
@@ -46,9 +46,9 @@ public class ManualTest extends World {
   }
 
   /** An unknown name that sorts last lets each start fail, and is named when no other one is. */
-  private static void knowsOrTakesAnotherType(String name, ThrowingRunnable start) {
+  private static void knowsOrTakesAnotherType(String name, Executable start) {
     String said = assertThrows(VarveException.class, start).getMessage();
-    assertTrue(said, said.contains("no option ~") || said.contains(name + " takes"));
+    assertTrue(said.contains("no option ~") || said.contains(name + " takes"), said);
   }
 
   @Test
@@ -77,7 +77,7 @@ public class ManualTest extends World {
     String page = textOf("docs/programming/java.md");
     for (String name : Arrays.asList("Scheduler", "AddJob", "Alone", "SchedulerCheck")) {
       String code = textOf("java/example/src/main/java/" + name + ".java");
-      assertTrue(name, page.contains("```java\n" + code + "```\n"));
+      assertTrue(page.contains("```java\n" + code + "```\n"), name);
     }
     String version =
         textOf("include/varve/version.h").split("#define VARVE_VERSION \"")[1].split("\"")[0];

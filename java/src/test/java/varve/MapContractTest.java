@@ -4,6 +4,8 @@ import static com.google.common.collect.testing.features.CollectionFeature.KNOWN
 import static com.google.common.collect.testing.features.CollectionFeature.SUPPORTS_ITERATOR_REMOVE;
 import static com.google.common.collect.testing.features.MapFeature.ALLOWS_ANY_NULL_QUERIES;
 import static com.google.common.collect.testing.features.MapFeature.GENERAL_PURPOSE;
+import static org.junit.jupiter.api.DynamicContainer.dynamicContainer;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.google.common.collect.testing.MapTestSuiteBuilder;
 import com.google.common.collect.testing.NavigableMapTestSuiteBuilder;
@@ -11,13 +13,18 @@ import com.google.common.collect.testing.TestStringMapGenerator;
 import com.google.common.collect.testing.TestStringSortedMapGenerator;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.Feature;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import junit.framework.Test;
+import junit.framework.TestCase;
 import junit.framework.TestSuite;
+import org.junit.jupiter.api.DynamicNode;
+import org.junit.jupiter.api.TestFactory;
 
 /** Guava's testlib checks the contract of java.util.Map, with all views and iterators. */
 public class MapContractTest {
@@ -41,15 +48,26 @@ public class MapContractTest {
     }
   }
 
-  public static Test suite() {
-    TestSuite all = new TestSuite();
-    all.addTest(suiteOf("PersistentMap", PersistentMap::new, map -> map, CHANGES));
-    all.addTest(suiteOf("StateMap", () -> new Words().map, map -> map, CHANGES));
-    all.addTest(navigable("StateRange", () -> new Words().map.sorted()));
-    all.addTest(suiteOf("frozen", PersistentMap<String, String>::new, PersistentMap::freeze));
-    all.addTest(suiteOf("in a view", () -> new Words().map, MapContractTest::inView));
-    all.addTest(suiteOf("by a first part", () -> new Words().ofAnn(), map -> map, CHANGES));
-    return all;
+  @TestFactory
+  public Stream<DynamicNode> eachMapKeepsTheContract() {
+    return Stream.of(
+            suiteOf("PersistentMap", PersistentMap::new, map -> map, CHANGES),
+            suiteOf("StateMap", () -> new Words().map, map -> map, CHANGES),
+            navigable("StateRange", () -> new Words().map.sorted()),
+            suiteOf("frozen", PersistentMap<String, String>::new, PersistentMap::freeze),
+            suiteOf("in a view", () -> new Words().map, MapContractTest::inView),
+            suiteOf("by a first part", () -> new Words().ofAnn(), map -> map, CHANGES))
+        .map(MapContractTest::nodeOf);
+  }
+
+  /** Guava makes suites for JUnit 3. Each of their cases becomes a test of Jupiter. */
+  private static DynamicNode nodeOf(Test test) {
+    if (test instanceof TestSuite suite) {
+      return dynamicContainer(
+          suite.getName(), Collections.list(suite.tests()).stream().map(MapContractTest::nodeOf));
+    }
+    TestCase one = (TestCase) test;
+    return dynamicTest(one.getName(), one::runBare);
   }
 
   private static StateMap<String, String> inView(StateMap<String, String> map) {

@@ -1,11 +1,13 @@
 package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertFalse;
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -18,17 +20,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.Rule;
-import org.junit.Test;
-import org.junit.rules.RuleChain;
-import org.junit.rules.TemporaryFolder;
-import org.junit.rules.Timeout;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Odd programs that the Javadoc permits. Each program quotes its permission. */
+@Timeout(value = 60, threadMode = SEPARATE_THREAD)
 public final class OddMapsTest {
-  private final TemporaryFolder folder = new TemporaryFolder();
-
-  @Rule public final RuleChain rules = RuleChain.outerRule(folder).around(Timeout.seconds(60));
+  @TempDir private Path folder;
 
   /** A set of words. The reply to a word is the size of the set. */
   private static class Words implements StateMachine {
@@ -72,7 +71,7 @@ public final class OddMapsTest {
   }
 
   private Replica.Builder builder() {
-    return Replica.builder("file://" + folder.getRoot() + "/journal")
+    return Replica.builder("file://" + folder + "/journal")
         .option("create_if_missing", true)
         .option("segment_bytes_max", 1 << 20)
         .option("prepared_segments", 1);

@@ -1,6 +1,6 @@
 package varve;
 
-import static org.junit.Assert.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static varve.World.bytes;
 
 import java.nio.ByteBuffer;
@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 public class StateMachinesTest {
   private static void check(Supplier<Notes> machines) {

@@ -1,10 +1,10 @@
 package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertFalse;
-import static org.junit.Assert.assertThrows;
-import static org.junit.Assert.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.stream.LongStream;
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 /** A transaction of a MapState is all or nothing. */
 public class UndoTest extends World {
@@ -178,8 +178,8 @@ public class UndoTest extends World {
         spared.apply(seed, ByteBuffer.allocate(0));
         assertTrue(play(seed, model));
       }
-      assertEquals("seed " + seed, model, undone.all);
-      assertEquals("seed " + seed, spared.checksum(), undone.checksum());
+      assertEquals(model, undone.all, "seed " + seed);
+      assertEquals(spared.checksum(), undone.checksum(), "seed " + seed);
     }
   }
 

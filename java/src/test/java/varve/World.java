@@ -1,9 +1,10 @@
 package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assert.assertThrows;
-import static org.junit.Assert.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -22,21 +23,18 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import org.junit.After;
-import org.junit.Rule;
-import org.junit.rules.RuleChain;
-import org.junit.rules.TemporaryFolder;
-import org.junit.rules.Timeout;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The verbs of the tests. All that a test opens through own() is closed at its end. */
+@Timeout(value = 60, threadMode = SEPARATE_THREAD)
 public abstract class World {
-  private final TemporaryFolder folder = new TemporaryFolder();
+  @TempDir private Path folder;
   private final Deque<Endpoint> owned = new ArrayDeque<>();
 
-  @Rule public final RuleChain rules = RuleChain.outerRule(folder).around(Timeout.seconds(60));
-
   Path path(String name) {
-    return folder.getRoot().toPath().resolve(name);
+    return folder.resolve(name);
   }
 
   String journal() {
@@ -78,7 +76,8 @@ public abstract class World {
     return endpoint;
   }
 
-  @After
+  @AfterEach
+  @Timeout(value = 60, threadMode = SEPARATE_THREAD)
   public void closeAll() {
     while (!owned.isEmpty()) {
       try {
@@ -110,12 +109,12 @@ public abstract class World {
   }
 
   static void expect(ErrorCode code, String part, VarveException error) {
-    assertEquals(error.getMessage(), code, error.errorCode());
+    assertEquals(code, error.errorCode(), error.getMessage());
     expect(part, error.getMessage());
   }
 
   static void expect(String part, String text) {
-    assertTrue(text, text.contains(part));
+    assertTrue(text.contains(part), text);
   }
 
   static void until(Callable<Boolean> condition) throws Exception {
@@ -151,7 +150,7 @@ public abstract class World {
             .start();
     int status = process.waitFor();
     String said = new String(Files.readAllBytes(path("output")), UTF_8);
-    assertEquals(said, 0, status);
+    assertEquals(0, status, said);
     return said;
   }
 
