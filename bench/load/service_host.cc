@@ -345,8 +345,10 @@ class ServiceHost {
       node.readers = roles.writers = roles.readers = {"localhost", "client"};
     }
     if (options_.api_port != 0) all.api = fmt::format("127.0.0.1:{}", options_.api_port);
-    ServiceState& state = options_.has_timers ? timed_state_.emplace() : state_;
-    ASSIGN_OR_RETURN(service_, Service::start(std::move(all), state));
+    // The start checks the members of the state, so it must see the state's own class.
+    ASSIGN_OR_RETURN(service_, options_.has_timers
+                                   ? Service::start(std::move(all), timed_state_.emplace())
+                                   : Service::start(std::move(all), state_));
     return ok();
   }
 
