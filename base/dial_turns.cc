@@ -7,7 +7,7 @@
 
 namespace varve {
 
-Task<DialTurns::Turn> DialTurns::take(Seams seams, std::string address) {
+Task<DialLimiter::Turn> DialLimiter::take(Seams seams, std::string address) {
   Backoff pauses(seams.random, std::chrono::milliseconds(20), std::chrono::seconds(1));
   while (true) {
     if (Turn turn = try_take(address, seams.clock.now())) co_return turn;
@@ -15,7 +15,7 @@ Task<DialTurns::Turn> DialTurns::take(Seams seams, std::string address) {
   }
 }
 
-DialTurns::Turn DialTurns::try_take(const std::string& address, std::chrono::nanoseconds now) {
+DialLimiter::Turn DialLimiter::try_take(const std::string& address, std::chrono::nanoseconds now) {
   const std::scoped_lock lock(mutex_);
   std::erase_if(taken_,
                 [now](const Taken& one) { return one.address.expired() || one.until <= now; });

@@ -17,7 +17,7 @@
 
 namespace varve {
 
-class DialTurns {
+class DialLimiter {
  public:
   // It ends when it is dropped, or after kTimeMax.
   using Turn = std::shared_ptr<const std::string>;

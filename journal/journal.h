@@ -27,7 +27,7 @@
 
 namespace varve {
 
-class ElectionAids;
+class VoterProbes;
 
 // What a process says of itself when it wants to write.
 struct WriterClaim {
@@ -36,7 +36,7 @@ struct WriterClaim {
   SchemaInfo schema;
   // Also while another writer lives.
   bool force = true;
-  ElectionAids* aids = nullptr;  // for a quorum; see journal/quorum/election/election_aids.h
+  VoterProbes* probes = nullptr;  // for a quorum; see journal/quorum/election/election_aids.h
   // For journals whose replicas leave notes (S17). Without force, a claim fails with kBusy when an
   // epoch above `silent` is taken.
   std::optional<Epoch> silent;

@@ -310,8 +310,8 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
   return dial(address, false);
 }
 
-DialTurns* TlsNetwork::dial_turns() {
-  static auto* const of_process = new DialTurns();  // clients may outlive main()
+DialLimiter* TlsNetwork::dial_turns() {
+  static auto* const of_process = new DialLimiter();  // clients may outlive main()
   return is_client_ ? of_process : nullptr;
 }
 

@@ -73,8 +73,8 @@ void SubmissionLine::complete(std::uint64_t number, const Result<Committed>& don
   if (done) return tell_answer(events_, number, done->txid, done->reply);
   const ErrorCode code = done.error().code();
   const std::lock_guard lock(mutex_);
-  const bool is_news = !break_ || (break_->first_passed && number >= *break_->first_passed);
-  if (is_news && !concerns_one(code)) {
+  const bool is_new = !break_ || (break_->first_passed && number >= *break_->first_passed);
+  if (is_new && !concerns_one(code)) {
     const Error why(code == ErrorCode::kOutcomeUnknown ? ErrorCode::kBusy : code,
                     "not submitted, because one before it has failed: " + done.error().text());
     break_ = Break{number, why, std::nullopt};

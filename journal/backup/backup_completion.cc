@@ -154,17 +154,17 @@ Task<Result<void>> hand_over_backups(Seams seams, JournalUrl from, JournalUrl to
   if (entries.empty()) co_return ok();
   CO_ASSIGN_OR_RETURN(const JournalEnding home, co_await look_at_ending(seams, to, options));
   kj::Own<BackupRegistry> registry = registry_at(seams, to, home);
-  bool is_news = false;
+  bool is_new = false;
   for (BackupEntry entry : entries) {
     CO_ASSIGN_OR_RETURN(const std::optional<BackupEntry> there, co_await registry->find(entry.key));
     if (there && there->txid >= entry.txid) continue;
     if (there) entry.version = there->version;  // the journal has lived there before
     entry.request = BackupEntry::Request::kNone;
     CO_TRY(co_await registry->update(entry));
-    is_news = true;
+    is_new = true;
   }
   // A small store takes only the end of the log, so the old location may have more for a backup.
-  if (is_news && kind_of(to).traits().far_away && !kind_of(to).traits().has_nodes)
+  if (is_new && kind_of(to).traits().far_away && !kind_of(to).traits().has_nodes)
     CO_TRY(co_await complete_backups(seams, from, left, options.host, watcher));
   co_return ok();
 }

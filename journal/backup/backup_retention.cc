@@ -70,7 +70,7 @@ Task<Result<std::optional<BackupRule>>> BackupRetention::unstored_rule(StoredLog
                       co_await read_backup_note(log.objects()));
   if (note && note->rule) co_return note->rule;
   if (rule_) co_return rule_;
-  if (!lasts && !has_wish()) co_return std::optional<BackupRule>();
+  if (!lasts && !has_requested_rule()) co_return std::optional<BackupRule>();
   CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> held, co_await log.images().list());
   const auto images = std::max(kDefaultBackupImages, static_cast<std::uint32_t>(held.size()));
   co_return std::optional(BackupRule{images, kDefaultBackupHistory});

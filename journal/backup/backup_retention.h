@@ -35,7 +35,7 @@ class BackupRetention {
   Task<Result<void>> remove_old(StoredIntake& backup);
 
  private:
-  bool has_wish() const { return wished_images_ > 0 || wished_history_; }
+  bool has_requested_rule() const { return wished_images_ > 0 || wished_history_; }
   Task<Result<std::optional<BackupRule>>> unstored_rule(StoredLog& log, bool lasts);
   Task<Result<void>> date_images(StoredObjects& objects, const std::vector<StoredImage>& held);
   Task<Result<std::size_t>> images_for_history(StoredObjects& objects,

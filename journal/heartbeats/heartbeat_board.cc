@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kNoteReadsAtOnce = 8;
 constexpr std::chrono::milliseconds kNotePollMin{10};
 constexpr std::chrono::milliseconds kNotePollMax{250};
-constexpr std::chrono::milliseconds kPatienceWithoutLease{10'000};
+constexpr std::chrono::milliseconds kTimeoutWithoutLease{10'000};
 
 }  // namespace
 
@@ -45,7 +45,7 @@ std::chrono::nanoseconds HeartbeatBoard::quiet_time(bool is_idle) const {
 // --- Calls of the store ---
 
 std::chrono::milliseconds HeartbeatBoard::timeout() const {
-  return place_.lease.count() > 0 ? place_.lease : kPatienceWithoutLease;
+  return place_.lease.count() > 0 ? place_.lease : kTimeoutWithoutLease;
 }
 
 kj::Promise<Result<void>> HeartbeatBoard::in_time(kj::Promise<Result<void>> call) {
@@ -130,7 +130,7 @@ Task<Result<void>> HeartbeatBoard::read_folder() {
   }
   if (pause_.seconds > 0 && std::ranges::count(names, kPauseObject) == 0)
     names.emplace_back(kPauseObject);
-  wish_.reset();
+  operator_request_.reset();
 
   FailedReads failed;
   std::deque<kj::Promise<Result<void>>> reads;
@@ -185,7 +185,7 @@ Task<bool> HeartbeatBoard::can_read_another_note(const FailedReads& failed) {
 // Ignores an object with an unknown name, a torn object, and the note of another journal.
 Task<Result<void>> HeartbeatBoard::read_object(std::string name) {
   const bool is_note = uuid_from_hex(name.substr(name.find('/') + 1)).has_value();
-  if (!is_note && name != kPauseObject && name != kWishObject) co_return ok();
+  if (!is_note && name != kPauseObject && name != kOperatorRequestObject) co_return ok();
   Result<StoreBytes> bytes = co_await store_->get(name, StoreRead::kAny);
   // The read may have met a write in place. A command must not miss a replica because of that.
   if (files_ && bytes && !sealed_lines(as_text(*bytes)))
@@ -196,8 +196,8 @@ Task<Result<void>> HeartbeatBoard::read_object(std::string name) {
     if (name == kPauseObject) pause_ = {};
   } else if (name == kPauseObject) {
     pause_ = decode_pause(*bytes).value_or(pause_);
-  } else if (name == kWishObject) {
-    wish_ = decode_wish(*bytes);
+  } else if (name == kOperatorRequestObject) {
+    operator_request_ = decode_operator_request(*bytes);
   } else if (std::optional<HeartbeatObject> note = decode_note(*bytes)) {
     if (name == note_object(note->replica.id)) hear(std::move(*note));
   }

@@ -72,7 +72,7 @@ class HeartbeatBoard {
   const std::map<Uuid, SeenHeartbeat>& notes() const { return notes_; }
   Epoch claimed() const { return claimed_; }  // the highest epoch that is claimed in the store
   const ElectionPause& pause() const { return pause_; }
-  const std::optional<OperatorRequest>& wish() const { return wish_; }
+  const std::optional<OperatorRequest>& wish() const { return operator_request_; }
 
   std::chrono::nanoseconds lease_of(const SeenHeartbeat& heard) const;
   // True if the note's process has not closed, and has not been silent for an election timeout.
@@ -115,7 +115,7 @@ class HeartbeatBoard {
   Uuid own_;  // nil: this process has written no note
   Epoch claimed_;
   ElectionPause pause_;
-  std::optional<OperatorRequest> wish_;
+  std::optional<OperatorRequest> operator_request_;
   std::map<std::string, UnreadableObject> unreadable_;  // in the last read of the folder
   Turns writing_;
   Tasks writes_;  // destroyed first

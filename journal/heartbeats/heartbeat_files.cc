@@ -30,7 +30,7 @@ std::string file_of_object(const std::string& name) {
 
 // Only replicas make spare files, so those files never belong to an operator.
 bool is_written_by_replica(const std::string& name) {
-  return name != kWishObject && name != kPauseObject;
+  return name != kOperatorRequestObject && name != kPauseObject;
 }
 
 // Pads the text to the size of the file. A truncation would give blocks away that a later, longer

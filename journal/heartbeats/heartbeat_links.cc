@@ -20,7 +20,7 @@ using std::chrono::nanoseconds;
 
 // A process ignores a OperatorRequest once it has written more than this many notes after the one
 // that the operator read. By then the operator has given up waiting.
-constexpr std::uint64_t kWishAgeNotesMax = 16;
+constexpr std::uint64_t kRequestAgeHeartbeatsMax = 16;
 constexpr nanoseconds kNoteKept = std::chrono::hours(24);
 // A failover in a store makes about this many sequential requests.
 constexpr int kRequestsOfClaim = 16;
@@ -35,12 +35,12 @@ auto urgent_part(const HeartbeatObject& note) {
 
 class HeartbeatLinks final : public ReplicaLinks {
  public:
-  HeartbeatLinks(Seams seams, NotePlace place, ElectionVoice& voice)
-      : seams_(seams), board_(seams, std::move(place)), voice_(voice), sign_at_(now()) {
+  HeartbeatLinks(Seams seams, NotePlace place, ElectionCallbacks& callbacks)
+      : seams_(seams), board_(seams, std::move(place)), callbacks_(callbacks), heartbeat_at_(now()) {
     own_.namespace_id = board_.place().namespace_id;
     own_.lineage = board_.place().lineage;
     own_.lease = board_.place().lease;
-    // Start later, because voice_.self() may call these links, which are still being constructed.
+    // Start later, because callbacks_.self() may call these links, which are still being constructed.
     tasks_.add(kj::evalLater([this] {
       tasks_.add(write_on());
       tasks_.add(read_on());
@@ -48,8 +48,8 @@ class HeartbeatLinks final : public ReplicaLinks {
   }
 
   void tell() override { told_.raise(); }
-  kj::Promise<void> when_news() override { return news_.wait(); }
-  kj::Promise<void> hear_anew() override {
+  kj::Promise<void> when_changed() override { return changed_.wait(); }
+  kj::Promise<void> refresh() override {
     if (nobody_writes()) return kj::READY_NOW;
     return seams_.clock.after(round_trip()).exclusiveJoin(until_read_since(now()));
   }
@@ -60,11 +60,11 @@ class HeartbeatLinks final : public ReplicaLinks {
     if (board_.claimed() <= board_.place().unused) return true;
     const SeenHeartbeat* writer = board_.writer();
     if (writer != nullptr && !writer->note.is_active()) return true;
-    return read_at_ && *read_at_ - sign_at_ >= silence_needed();
+    return read_at_ && *read_at_ - heartbeat_at_ >= silence_needed();
   }
 
   std::vector<wire::ReplicaInfo> replicas() const override {
-    std::vector<wire::ReplicaInfo> all(1, voice_.self());
+    std::vector<wire::ReplicaInfo> all(1, callbacks_.self());
     for (const SeenHeartbeat* heard : board_.replicas())
       if (heard->note.replica.id != all.front().id) all.push_back(heard->note.replica);
     return all;
@@ -133,7 +133,7 @@ class HeartbeatLinks final : public ReplicaLinks {
   Task<void> write_on() {
     // Without elections nobody needs the note of a candidate. So an Engine whose open fails has
     // written nothing.
-    while (!board_.place().elects && !voice_.self().is_listed()) co_await told_.wait();
+    while (!board_.place().elects && !callbacks_.self().is_listed()) co_await told_.wait();
     auto written = urgent_part(own_);
     std::optional<nanoseconds> shown_at;
     while (true) {
@@ -155,7 +155,7 @@ class HeartbeatLinks final : public ReplicaLinks {
         co_await seams_.clock.after(board_.poll_interval());
         continue;
       }
-      if (!shown_at || urgent != written) expect_news();
+      if (!shown_at || urgent != written) expect_change();
       written = urgent;
       shown_at = began;
       // A takeover needs new files. So a note that was written without space shows that this
@@ -169,7 +169,7 @@ class HeartbeatLinks final : public ReplicaLinks {
   void compose() {
     const Epoch before = own_.replica.epoch;
     const TxId applied = own_.replica.applied;
-    own_.replica = voice_.self();
+    own_.replica = callbacks_.self();
     if (own_.replica.epoch != before) reign_seen_at_ = now();
     if (own_.replica.applied != applied) {
       progress_at_ = now();
@@ -243,9 +243,9 @@ class HeartbeatLinks final : public ReplicaLinks {
         const Result<void> read = co_await board_.read_again(writer->note.replica.id);
         report(read, read_fails_);
       }
-      look_for_signs();
-      if (urgent_parts() != before) expect_news();
-      news_.raise();
+      check_heartbeats();
+      if (urgent_parts() != before) expect_change();
+      changed_.raise();
       co_await stirred.exclusiveJoin(seams_.clock.after(board_.poll_interval()));
     }
   }
@@ -256,19 +256,19 @@ class HeartbeatLinks final : public ReplicaLinks {
     return parts;
   }
 
-  void expect_news() {
+  void expect_change() {
     lively_until_ = now() + lease() / 2;
     stirred_.raise();
   }
 
   Task<void> until_read_since(nanoseconds asked_at) {
-    expect_news();
-    while (!read_at_ || *read_at_ < asked_at) co_await news_.wait();
+    expect_change();
+    while (!read_at_ || *read_at_ < asked_at) co_await changed_.wait();
   }
 
   bool must_read_all() const {
     if (!read_at_ || now() - *read_at_ >= lease() / 4 || now() < lively_until_) return true;
-    const nanoseconds overdue = now() - sign_at_ - silence_needed();
+    const nanoseconds overdue = now() - heartbeat_at_ - silence_needed();
     return overdue.count() >= 0 && overdue < lease();
   }
 
@@ -281,25 +281,25 @@ class HeartbeatLinks final : public ReplicaLinks {
     CHECK(!read_at_ || *read_at_ <= began);  // one read at a time
     // Restart the election timeout after a new claim, and after an outage: the writer may have had
     // the same trouble with the store.
-    if (!reaches_the_store() || board_.claimed() != claimed) sign_at_ = now();
+    if (!reaches_the_store() || board_.claimed() != claimed) heartbeat_at_ = now();
     read_at_ = began;
     read_time_ = now() - began;
-    take_wish();
+    take_operator_request();
     if (!std::exchange(tidying_, true)) tasks_.add(tidy());
   }
 
   // Three things count as a heartbeat: a new note of the writer, a new note of a candidate that has
   // claimed its epoch, and progress of the log.
-  void look_for_signs() {
+  void check_heartbeats() {
     // A replay after a load passes old txids again, and those say nothing about the writer.
-    if (own_.replica.applied > most_applied_) sign_at_ = now();
+    if (own_.replica.applied > most_applied_) heartbeat_at_ = now();
     most_applied_ = std::max(most_applied_, own_.replica.applied);
     const Epoch claimed = board_.claimed();
     for (const auto& [process, heard] : board_.notes()) {
       const HeartbeatObject& note = heard.note;
       const bool leads = note.is_active() && note.replica.epoch >= claimed;
       const bool takes_over = note.claims.value > 0 && note.claims <= claimed;
-      if (leads || takes_over) sign_at_ = std::max(sign_at_, heard.heard_at);
+      if (leads || takes_over) heartbeat_at_ = std::max(heartbeat_at_, heard.heard_at);
     }
   }
 
@@ -312,18 +312,18 @@ class HeartbeatLinks final : public ReplicaLinks {
 
   // --- Operators ---
 
-  void take_wish() {
+  void take_operator_request() {
     if (board_.wish() && board_.wish()->order && board_.wish()->id == own_.wish) return;
     const std::optional<OperatorRequest>& wish = board_.wish();
     if (!wish || wish->asked != own_.replica.id || granting_) return;
-    if (wish->counter <= answered_at_ || wish->counter + kWishAgeNotesMax < own_.counter) return;
+    if (wish->counter <= answered_at_ || wish->counter + kRequestAgeHeartbeatsMax < own_.counter) return;
     granting_ = true;
     tasks_.add(grant(*wish));
   }
 
   Task<void> grant(OperatorRequest wish) {
     CHECK(granting_ && wish.asked == own_.replica.id, wish.id);
-    Task<wire::Answer> work = wish.order ? voice_.obey(*wish.order) : voice_.transfer(wish.to);
+    Task<wire::Answer> work = wish.order ? callbacks_.obey(*wish.order) : callbacks_.transfer(wish.to);
     const wire::Answer answer = co_await kj::mv(work);
     const auto* refusal = std::get_if<wire::Refusal>(&answer);
     const auto* text = std::get_if<std::string>(&answer);
@@ -364,7 +364,7 @@ class HeartbeatLinks final : public ReplicaLinks {
 
   Seams seams_;
   HeartbeatBoard board_;
-  ElectionVoice& voice_;
+  ElectionCallbacks& callbacks_;
 
   HeartbeatObject own_;
   nanoseconds reign_seen_at_{0};
@@ -385,7 +385,7 @@ class HeartbeatLinks final : public ReplicaLinks {
   std::optional<Error> read_fails_;
   std::optional<Error> removal_fails_;
 
-  nanoseconds sign_at_;  // the silence of the writer is counted from here
+  nanoseconds heartbeat_at_;  // the silence of the writer is counted from here
   TxId most_applied_;
   nanoseconds lively_until_{0};
   std::uint64_t pause_id_ = 0;
@@ -395,14 +395,14 @@ class HeartbeatLinks final : public ReplicaLinks {
   Turns writing_;
   Signal told_;
   Signal stirred_;
-  Signal news_;
+  Signal changed_;
   Tasks tasks_;  // destroyed first
 };
 
 }  // namespace
 
-kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionVoice& voice) {
-  return kj::heap<HeartbeatLinks>(seams, std::move(place), voice);
+kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionCallbacks& callbacks) {
+  return kj::heap<HeartbeatLinks>(seams, std::move(place), callbacks);
 }
 
 }  // namespace varve

@@ -13,7 +13,7 @@
 
 namespace varve {
 
-// `voice` must outlive the links.
-kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionVoice& voice);
+// `callbacks` must outlive the links.
+kj::Own<ReplicaLinks> heartbeat_links(Seams seams, NotePlace place, ElectionCallbacks& callbacks);
 
 }  // namespace varve

@@ -106,7 +106,7 @@ std::string encode(const OperatorRequest& wish) {
                                 line_if_any("order ", order)));
 }
 
-std::optional<OperatorRequest> decode_wish(Bytes bytes) {
+std::optional<OperatorRequest> decode_operator_request(Bytes bytes) {
   NoteLines lines(bytes, "varve transfer ");
   OperatorRequest wish{lines.number("id "), lines.uuid("asked "), lines.number("counter "),
                        lines.bytes("to ")};

@@ -15,7 +15,7 @@
 namespace varve {
 
 inline constexpr const char* kNotesFolder = "replicas";
-inline constexpr const char* kWishObject = "replicas/transfer";
+inline constexpr const char* kOperatorRequestObject = "replicas/transfer";
 inline constexpr const char* kPauseObject = "replicas/pause";
 
 // The heartbeat object of one process, in which the process reports its state. No other process
@@ -57,7 +57,7 @@ std::string encode(const ElectionPause& pause);
 std::string pad_object(std::string encoded, std::size_t bytes);
 
 std::optional<HeartbeatObject> decode_note(Bytes bytes);
-std::optional<OperatorRequest> decode_wish(Bytes bytes);
+std::optional<OperatorRequest> decode_operator_request(Bytes bytes);
 std::optional<ElectionPause> decode_pause(Bytes bytes);
 
 }  // namespace varve

@@ -78,7 +78,7 @@ class QuorumKind final : public JournalKind {
     opened.check_start = [seams, identity = journal.members().journal()](const ImagePoint& state) {
       return check_start_of_copies(seams, identity, state.configuration, state.position.txid);
     };
-    opened.meet = [seams, &journal](ElectionVoice& voice) {
+    opened.meet = [seams, &journal](ElectionCallbacks& voice) {
       const MemberDirectory& members = journal.members();
       return kj::heap<ElectionLinks>(seams, members.journal(), members.addresses(), voice,
                                      journal.arbiter());
@@ -138,7 +138,7 @@ class QuorumKind final : public JournalKind {
 
   Task<KindStatus> status(Seams seams, JournalUrl url) const override {
     ReplicaWatch watch(seams, url, WatchFor::kHealthAndSegments);
-    while (!watch.has_heard_all()) co_await watch.when_news();
+    while (!watch.has_heard_all()) co_await watch.when_changed();
     KindStatus status{url.name, watch.findings()};
     co_return status;
   }

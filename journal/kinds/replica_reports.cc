@@ -10,7 +10,7 @@ namespace varve {
 
 kj::Own<ReplicaLinks> report_to_operators(Seams seams, const JournalUrl& url,
                                           std::chrono::milliseconds timeout, const Journal& journal,
-                                          ElectionVoice& voice) {
+                                          ElectionCallbacks& voice) {
   const KindTraits traits = kind_of(url).traits();
   CHECK(traits.has_files && !url.elects, url.path);
   // The option store_lease, from which `timeout` comes, has no meaning on file://.

@@ -20,6 +20,6 @@ namespace varve {
 // outlive `journal`, but not `voice`. Precondition: the replicas of `url` do not elect.
 kj::Own<ReplicaLinks> report_to_operators(Seams seams, const JournalUrl& url,
                                           std::chrono::milliseconds timeout, const Journal& journal,
-                                          ElectionVoice& voice);
+                                          ElectionCallbacks& voice);
 
 }  // namespace varve

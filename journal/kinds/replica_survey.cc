@@ -21,7 +21,7 @@ class NodeSurvey final : public ReplicaSurvey {
         watch_(seams, std::move(url),
                proof == SurveyProof::kNotNeeded ? WatchFor::kLeader : WatchFor::kHealth) {}
 
-  kj::Promise<void> when_news() override { return watch_.when_news(); }
+  kj::Promise<void> when_changed() override { return watch_.when_changed(); }
   bool has_heard_all() const override { return watch_.has_heard_all(); }
   ReplicaFindings findings() const override { return watch_.findings(); }
 
@@ -34,9 +34,9 @@ class NodeSurvey final : public ReplicaSurvey {
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
-    constexpr std::chrono::seconds kWriterPatience{4};
-    while (findings().leader() == nullptr && !has_heard_all()) co_await when_news();
-    const std::chrono::nanoseconds until = seams_.clock.now() + kWriterPatience;
+    constexpr std::chrono::seconds kWriterTimeout{4};
+    while (findings().leader() == nullptr && !has_heard_all()) co_await when_changed();
+    const std::chrono::nanoseconds until = seams_.clock.now() + kWriterTimeout;
     while (true) {
       const ReplicaFindings found = findings();
       if (found.leader() == nullptr)
@@ -63,7 +63,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     tasks_.add(read_on());
   }
 
-  kj::Promise<void> when_news() override { return news_.wait(); }
+  kj::Promise<void> when_changed() override { return changed_.wait(); }
 
   bool has_heard_all() const override {
     const auto is_in_doubt = [this](const auto& known) {
@@ -98,7 +98,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
   Task<Result<void>> transfer(FoundReplica asked, std::string to) override {
     OperatorRequest wish;
     wish.to = std::move(to);
-    CO_TRY(co_await ask(std::move(asked), std::move(wish), kAnswerPatienceMin));
+    CO_TRY(co_await ask(std::move(asked), std::move(wish), kAnswerTimeoutMin));
     co_return ok();
   }
   Task<Result<std::string>> order(FoundReplica asked, wire::ReplicaOrder order,
@@ -107,7 +107,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
   }
 
   Task<Result<void>> pause(std::uint32_t seconds) override {
-    while (!has_read_ && !problem_) co_await when_news();
+    while (!has_read_ && !problem_) co_await when_changed();
     if (problem_) co_return fail(*problem_);
     if (board_.notes().empty()) co_return fail(no_notes());
     if (seconds == 0) co_return co_await board_.remove(kPauseObject);
@@ -118,7 +118,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       CO_TRY(co_await board_.write(kPauseObject, encode(pause)));
       // Wait until each replica has had time to read the pause.
       co_await seams_.clock.after(replaces ? longest_lease() : longest_lease() / 2);
-      for (int reads = 0; reads < 2; ++reads) co_await when_news();  // one was under way
+      for (int reads = 0; reads < 2; ++reads) co_await when_changed();  // one was under way
       if (problem_) co_return fail(*problem_);
       if (board_.pause().seconds > 0 || seams_.clock.now() >= ends_at) co_return ok();
     }
@@ -127,7 +127,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
  private:
   static constexpr std::uint64_t kOrderRenewedAfterNotes = 8;
   static constexpr std::chrono::seconds kFailingMax{2};
-  static constexpr std::chrono::seconds kAnswerPatienceMin{5};
+  static constexpr std::chrono::seconds kAnswerTimeoutMin{5};
 
   Task<void> read_on() {
     std::chrono::nanoseconds read_at = seams_.clock.now();
@@ -141,7 +141,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
                  seams_.clock.now() - read_at >= kFailingMax) {
         problem_ = read.error();
       }
-      news_.raise();
+      changed_.raise();
       co_await seams_.clock.after(board_.poll_interval());
     }
   }
@@ -211,11 +211,11 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     wish.id = seams_.random.next() | 1;
     wish.asked = asked.info.id;
     wish.counter = note.counter;
-    CO_TRY(co_await board_.write(kWishObject, encode(wish)));
+    CO_TRY(co_await board_.write(kOperatorRequestObject, encode(wish)));
     Result<std::string> answer = co_await answer_to(wish, note, patience);
     // A failed removal does no harm: a replica grants a wish only once, and only while it is
     // recent.
-    [[maybe_unused]] const Result<void> removed = co_await board_.remove(kWishObject);
+    [[maybe_unused]] const Result<void> removed = co_await board_.remove(kOperatorRequestObject);
     co_return answer;
   }
 
@@ -224,7 +224,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
     const auto until = seams_.clock.now() + patience + 6 * asked.lease;
     bool may_have_it = !wish.order;
     while (seams_.clock.now() < until) {
-      co_await when_news();
+      co_await when_changed();
       const auto heard = board_.notes().find(wish.asked);
       if (heard == board_.notes().end()) break;
       const HeartbeatObject& note = heard->second.note;
@@ -242,7 +242,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       // and afterwards ignores any wish that was written meanwhile.
       if (!wish.order || note.counter < wish.counter + kOrderRenewedAfterNotes) continue;
       wish.counter = note.counter;
-      [[maybe_unused]] const Result<void> again = co_await board_.write(kWishObject, encode(wish));
+      [[maybe_unused]] const Result<void> again = co_await board_.write(kOperatorRequestObject, encode(wish));
     }
     co_return fail(ErrorCode::kIo, fmt::format("{}{} does not answer",
                                                wish.order ? "" : "transfer: ", asked.replica.name));
@@ -253,7 +253,7 @@ class HeartbeatSurvey final : public ReplicaSurvey {
   const SurveyProof proof_;
   bool has_read_ = false;
   std::optional<Error> problem_;
-  Signal news_;
+  Signal changed_;
   Tasks tasks_;  // destroyed first
 };
 

@@ -20,7 +20,7 @@ class ReplicaSurvey {
  public:
   virtual ~ReplicaSurvey() noexcept(false) = default;
 
-  virtual kj::Promise<void> when_news() = 0;
+  virtual kj::Promise<void> when_changed() = 0;
   // True if waiting longer would not make the findings more complete.
   virtual bool has_heard_all() const = 0;
   virtual ReplicaFindings findings() const = 0;

@@ -26,7 +26,7 @@ namespace {
 
 // An open journal waits this many election timeouts for its store, which may be electing a leader
 // of its own.
-constexpr int kLeasesOfPatience = 6;
+constexpr int kLeasesOfTimeout = 6;
 
 StoredVersion version_with_lease(Random& random, std::chrono::milliseconds lease) {
   StoredVersion version = new_stored_version(random);
@@ -111,8 +111,8 @@ class StoredKind final : public JournalKind {
     const StoredPlace stored{url.store, url.archive, options.quorum_patience};
     CO_ASSIGN_OR_RETURN(auto owned, co_await StoredLog::open_to_write(seams, stored, fresh));
     StoredLog& log = *owned;
-    log.objects().set_patience(
-        std::max(options.quorum_patience, kLeasesOfPatience * log.version().lease));
+    log.objects().set_timeout(
+        std::max(options.quorum_patience, kLeasesOfTimeout * log.version().lease));
     if (is_unfinished_copy(log)) co_return fail(unfinished_at(log.address()));
     StoredWriterOptions writer;
     writer.roll = roll_policy(options);

@@ -108,7 +108,7 @@ class HostedJournal {
   // What the replicas hear of: each change of a writer's life, of a promise, or of a replica's role
   // has a number.
   std::uint64_t news() const { return news_; }
-  kj::Promise<void> when_news() { return told_.wait(); }
+  kj::Promise<void> when_changed() { return told_.wait(); }
   // The copy's state, and which writer lives.
   wire::CopyState state() const;
   wire::RollCall roll_call() const { return {state(), replicas_.all(), replicas_.gone()}; }

@@ -82,7 +82,7 @@ Task<Error> ReplicaSession::send_all() {
     if (has_news) co_await seams_.clock.after(kNewsPause);
     const std::chrono::nanoseconds interval = report_interval(journal_.lease_time());
     if (journal_.news() == news)
-      co_await journal_.when_news().exclusiveJoin(at_tick_within(seams_.clock, interval));
+      co_await journal_.when_changed().exclusiveJoin(at_tick_within(seams_.clock, interval));
   }
 }
 

@@ -29,10 +29,10 @@ struct OpenedJournal {
   std::function<Task<Result<kj::Own<FrameReader>>>(LogPosition, MembersAhead)> follow;
   // Makes the links to the other replicas. The links may outlive the journal. Empty: replicas hold
   // no elections through this journal.
-  std::function<kj::Own<ReplicaLinks>(ElectionVoice&)> meet;
+  std::function<kj::Own<ReplicaLinks>(ElectionCallbacks&)> meet;
   // Gives `images` access to the other replicas' reports, so that an image of a disputed state is
   // not uploaded. Empty: this kind of journal does not need the reports.
-  std::function<void(OtherReplicas)> heed;
+  std::function<void(OtherReplicas)> set_others;
   // Resolves when the journal has lost something that the next start needs
   // (journal/lost_journal.h).
   // Empty for a quorum, because journal nodes watch their own files.

@@ -13,7 +13,7 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::seconds kHandoverPatience{5};
+constexpr std::chrono::seconds kHandoverTimeout{5};
 constexpr std::uint32_t kLoadLink = 0;
 
 }  // namespace
@@ -56,7 +56,7 @@ Task<Result<LoadedImage>> OwnNode::load(ImageDirectory& at_node, TxId txid,
 
 // A node verifies its images when a reader leaves early, and replaces a corrupt one (R41).
 Task<void> OwnNode::cause_check(std::string address, TxId txid) {
-  (void)co_await ImageDownload::open(seams_, address, identity(), txid, kHandoverPatience);
+  (void)co_await ImageDownload::open(seams_, address, identity(), txid, kHandoverTimeout);
 }
 
 // Asks all members, because only the node itself can tell that it is on this disk.
@@ -69,7 +69,7 @@ Task<Result<bool>> OwnNode::offer(ImageDirectory& own, ImageInfo image) {
   kj::Vector<kj::Promise<Result<void>>> asking;
   for (const std::string& address : member_addresses(journal_.configuration()))
     asking.add(upload_image(seams_, address, identity(), request, *file,
-                            beside_log(seams_.clock, log_end), kHandoverPatience));
+                            beside_log(seams_.clock, log_end), kHandoverTimeout));
   kj::Promise<kj::Array<Result<void>>> all = kj::joinPromises(asking.releaseAsArray());
   const kj::Array<Result<void>> answers = co_await kj::mv(all);
   CO_TRY(co_await folder->remove(image_link_name(offer_link_)));

@@ -18,7 +18,7 @@ class StoreAsHolder final : public ImageHolders {
                 StoreImagesOptions options)
       : seams_(seams), journal_(journal), images_(images), options_(std::move(options)) {}
 
-  void heed(OtherReplicas others) { others_ = std::move(others); }
+  void set_others(OtherReplicas others) { others_ = std::move(others); }
 
   Task<Result<std::vector<Offer>>> offers(bool /*needed*/) override {
     CO_ASSIGN_OR_RETURN(const std::vector<StoredImage> stored, co_await images_.list());
@@ -137,7 +137,7 @@ void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& imag
   // The first send waits one election timeout, because the other replicas' votes are known by then.
   const SendingOptions sending{.after_start = options.lease, .save_sends = true};
   auto holder = kj::heap<StoreAsHolder>(seams, *opened.journal, images, std::move(options));
-  opened.heed = std::bind_front(&StoreAsHolder::heed, holder.get());
+  opened.set_others = std::bind_front(&StoreAsHolder::set_others, holder.get());
   opened.images->set_holders(kj::mv(holder), sending);
 }
 

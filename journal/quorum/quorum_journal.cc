@@ -63,13 +63,13 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::become_writer(WriterClaim cl
   candidate.journal = members_.journal();
   candidate.addresses = members_.addresses();
   candidate.claim = std::move(claim);
-  ElectionAids* aids = candidate.claim.aids;
+  VoterProbes* probes = candidate.claim.probes;
   // The links have outlived earlier journal objects, and theirs has looked at the ballot.
-  if (aids != nullptr && aids->arbiter() != nullptr) arbiter_ = aids->arbiter();
+  if (probes != nullptr && probes->arbiter() != nullptr) arbiter_ = probes->arbiter();
   candidate.arbiter = arbiter_.get();
-  candidate.take_connection = [this, aids](const std::string& address) {
+  candidate.take_connection = [this, probes](const std::string& address) {
     kj::Own<NodeConnection> kept = members_.take_connection(address);
-    return kept.get() != nullptr || aids == nullptr ? kj::mv(kept) : aids->take_connection(address);
+    return kept.get() != nullptr || probes == nullptr ? kj::mv(kept) : probes->take_connection(address);
   };
   candidate.on_asking = [this](const std::string& address) {
     early_.prepare(address);
@@ -89,7 +89,7 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::become_writer(WriterClaim cl
   options.is_command = candidate.claim.is_command;
   CO_ASSIGN_OR_RETURN(WonReign reign,
                       co_await win_reign(seams_, std::move(candidate), std::move(candidacy)));
-  options.aids = aids;
+  options.probes = probes;
   options.arbiter = arbiter_.get();
   options.on_members = std::bind_front(&MemberDirectory::remember, &members_);
   auto writer = kj::heap<QuorumWriter>(seams_.over(early_), std::move(reign), std::move(options));

@@ -69,7 +69,7 @@ class SharedReign final : public CommitGate {
   std::optional<Error> over_;
   kj::Own<kj::PromiseFulfiller<Error>> ending_;
   kj::ForkedPromise<Error> when_over_ = nullptr;
-  std::optional<LookingHold> hold_;
+  std::optional<PolledLease> hold_;
   kj::Promise<void> log_failure_ = nullptr;
   kj::Promise<void> watch_ = nullptr;
 };

@@ -20,7 +20,7 @@
 
 namespace varve {
 
-class LookingHold {
+class PolledLease {
  public:
   // One fencing check. Succeeds if the next epoch was free at some moment of the call. Errors:
   // kFenced: the next epoch is claimed.
@@ -29,14 +29,14 @@ class LookingHold {
   // Construct only after the store has answered the claim, because the wait for older leader leases
   // begins here. `lease`: the election timeout. `at_once`: all older leader leases are known to be
   // over.
-  LookingHold(Clock& clock, std::chrono::nanoseconds lease, bool at_once, Look look)
+  PolledLease(Clock& clock, std::chrono::nanoseconds lease, bool at_once, Look look)
       : clock_(clock),
         lease_(lease),
         look_(std::move(look)),
         hold_(std::make_shared<ReignHold>(
             clock.since_boot() + (at_once ? std::chrono::nanoseconds(0) : longest(lease / 4)))) {}
-  LookingHold(const LookingHold&) = delete;
-  ~LookingHold() { end(); }
+  PolledLease(const PolledLease&) = delete;
+  ~PolledLease() { end(); }
 
   // True if `error` ends the term.
   static bool is_final(const Error& error) {

@@ -79,7 +79,7 @@ Task<Result<StoreNames>> list_in_time(Clock& clock, AsyncStore& store, std::stri
 
 StoredObjects::StoredObjects(Seams seams, kj::Own<AsyncStore> store,
                              std::chrono::nanoseconds patience)
-    : seams_(seams), store_(kj::mv(store)), patience_(patience) {}
+    : seams_(seams), store_(kj::mv(store)), timeout_(patience) {}
 
 void StoredObjects::use_archive(kj::Own<AsyncStore> archive, Uuid owner) {
   archive_ = kj::mv(archive);
@@ -105,7 +105,7 @@ void StoredObjects::note_failure(const AsyncStore& store, const Error& error) {
 template <typename T>
 Task<Result<T>> StoredObjects::until_answered(AsyncStore& store,
                                               std::function<kj::Promise<Result<T>>()> request) {
-  StoreRetries retries(seams_, patience_);
+  StoreRetries retries(seams_, timeout_);
   while (true) {
     Result<T> answer = co_await request();
     if (!answer) note_failure(store, answer.error());
@@ -122,7 +122,7 @@ Task<Result<void>> StoredObjects::create(std::string name, Bytes bytes) {
 }
 
 Task<Result<void>> StoredObjects::create_in(AsyncStore& store, std::string name, Bytes bytes) {
-  StoreRetries retries(seams_, patience_);
+  StoreRetries retries(seams_, timeout_);
   bool in_doubt = false;
   while (true) {
     const Result<void> created = co_await store.create(name, bytes);

@@ -40,7 +40,7 @@ class StoredObjects {
   // From now on the parts of segments and images lie in `archive`, under names that begin with
   // `owner`.
   void use_archive(kj::Own<AsyncStore> archive, Uuid owner);
-  void set_patience(std::chrono::nanoseconds patience) { patience_ = patience; }
+  void set_timeout(std::chrono::nanoseconds patience) { timeout_ = patience; }
   // For viewers. On some stores a durable read needs the permission to write. A read that is denied
   // is then repeated as StoreRead::kAny.
   void allow_weak_reads() { weak_reads_ = true; }
@@ -123,7 +123,7 @@ class StoredObjects {
   kj::Own<AsyncStore> store_;
   kj::Own<AsyncStore> archive_;
   Uuid owner_;
-  std::chrono::nanoseconds patience_;
+  std::chrono::nanoseconds timeout_;
   bool weak_reads_ = false;
   std::uint64_t unanswered_ = 0;
   std::uint64_t salt_ = 0;  // changes the names of new parts after a part was found corrupt

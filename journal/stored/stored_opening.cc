@@ -131,13 +131,13 @@ Result<void> WatchedStores::watch(Seams seams, const StoredPlace& place,
 // Commits go on while the archive is away. So only an answer of the archive can refuse them, and
 // the writer asks verdict() before each append.
 Task<Result<void>> WatchedStores::require_safe(Clock& clock,
-                                               std::chrono::nanoseconds archive_patience) {
+                                               std::chrono::nanoseconds archive_timeout) {
   for (StoreFitness& store : stores_) {
     if (&store == &stores_.front()) {
       CO_TRY(co_await store.require());
     } else {
       kj::Promise<Result<void>> examining = store.examine();
-      co_await examining.ignoreResult().exclusiveJoin(clock.after(archive_patience));
+      co_await examining.ignoreResult().exclusiveJoin(clock.after(archive_timeout));
     }
   }
   co_return verdict();

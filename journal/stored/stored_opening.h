@@ -45,7 +45,7 @@ class WatchedStores {
   // The reasons why these stores could lose the log.
   std::vector<std::string> problems() const;
   // Waits for the first test of the stores. kRefused: a store is unsafe, and must get no more data.
-  Task<Result<void>> require_safe(Clock& clock, std::chrono::nanoseconds archive_patience);
+  Task<Result<void>> require_safe(Clock& clock, std::chrono::nanoseconds archive_timeout);
   // The same, but only by what is known so far.
   Result<void> verdict() const;
   bool are_checked() const { return std::ranges::all_of(stores_, &StoreFitness::is_checked); }

@@ -275,7 +275,7 @@ Task<Result<void>> StoredWriter::finish() {
 // --- In the background ---
 
 Task<void> StoredWriter::keep_looking() {
-  const LookingHold::Look check_unclaimed = [this] { return log_.check_unclaimed(epoch_); };
+  const PolledLease::Look check_unclaimed = [this] { return log_.check_unclaimed(epoch_); };
   const Error fenced = co_await hold_.keep_looking(check_unclaimed);
   end_reign(fenced);
 }
@@ -325,7 +325,7 @@ Task<void> StoredWriter::make_room() {
 }
 
 Task<void> StoredWriter::pause_after(Error error, RecurringFailure& failure) {
-  if (LookingHold::is_final(error)) end_reign(error);
+  if (PolledLease::is_final(error)) end_reign(error);
   if (!over_ && failure.note(error))
     log_.seams().log(LogLevel::kWarning, error.text() + "; trying again");
   co_await clock_.after(log_.version().lease);

@@ -38,7 +38,7 @@ struct StoredWriterOptions {
 
 class StoredWriter final : public JournalWriter {
  public:
-  // Precondition: this process has claimed `epoch`. `holds_at_once`: see LookingHold.
+  // Precondition: this process has claimed `epoch`. `holds_at_once`: see PolledLease.
   StoredWriter(StoredLog& log, StoredAudit& audit, std::shared_ptr<StoredKeeper> keeper,
                StoredWriterOptions options, Epoch epoch, bool holds_at_once);
 
@@ -97,7 +97,7 @@ class StoredWriter final : public JournalWriter {
   const std::shared_ptr<StoredKeeper> keeper_;
   const StoredWriterOptions options_;
   const Epoch epoch_;
-  LookingHold hold_;
+  PolledLease hold_;
   Framer framer_;
   PurgeGate purge_gate_;
   SegmentStart segment_start_;

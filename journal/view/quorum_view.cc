@@ -23,9 +23,9 @@ namespace varve {
 namespace {
 
 // How long a viewer waits for a silent node.
-constexpr std::chrono::seconds kViewPatience{5};
+constexpr std::chrono::seconds kViewTimeout{5};
 // A follower waits less, because the answer only spares it old frames.
-constexpr std::chrono::seconds kSegmentPatience{1};
+constexpr std::chrono::seconds kSegmentTimeout{1};
 // A live leader confirms its newest frames within this time.
 constexpr std::chrono::milliseconds kConfirmationTimeout{500};
 constexpr std::chrono::milliseconds kConfirmationPause{10};
@@ -70,7 +70,7 @@ class QuorumDirectory final : public ReadOnlyDirectory {
     std::optional<Error> failure;
     for (const RemoteLog::Copy& copy : place_.copies) {
       const auto held =
-          co_await ask_for_images(seams_, copy.node, place_.journal, TxId(), kViewPatience);
+          co_await ask_for_images(seams_, copy.node, place_.journal, TxId(), kViewTimeout);
       if (held) {
         for (const wire::HeldImage& image : *held) names.insert(image_name(image.position.txid));
       } else {
@@ -106,7 +106,7 @@ class QuorumDirectory final : public ReadOnlyDirectory {
 
   Task<Result<void>> download(const std::string& node, TxId txid, File& file, bool only_ends) {
     CO_ASSIGN_OR_RETURN(auto image, co_await ImageDownload::open(seams_, node, place_.journal, txid,
-                                                                 kViewPatience, only_ends));
+                                                                 kViewTimeout, only_ends));
     const ImagePieces next_piece = image->pieces();
     for (std::uint64_t offset = 0; offset < image->image().bytes;) {
       CO_ASSIGN_OR_RETURN(const ImagePiece piece, co_await next_piece());
@@ -168,7 +168,7 @@ class QuorumFrames final : public FrameReader {
       const LogPosition only_committed;
       CO_ASSIGN_OR_RETURN(stream_,
                           co_await FrameStream::open(seams_, copy.node, place_.journal, after,
-                                                     only_committed, kViewPatience));
+                                                     only_committed, kViewTimeout));
     }
     CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> sent, co_await stream_->next());
     if (sent.empty()) co_return fail(ErrorCode::kIo, copy.node + " has no more frames");
@@ -225,7 +225,7 @@ Task<bool> is_confirmed_soon(Seams seams, JournalIdentity journal, QuorumTail ta
   kj::Own<NodeConnection> connection;
   while (true) {
     const Result<wire::CopyState> state =
-        co_await ask_for_state(seams, tail.holders.front(), journal, connection, kViewPatience);
+        co_await ask_for_state(seams, tail.holders.front(), journal, connection, kViewTimeout);
     if (state && state->committed.txid >= tail.end.txid) co_return true;
     if (!state || state->writer_alive.empty() || seams.clock.now() >= until) co_return false;
     co_await seams.clock.after(kConfirmationPause);
@@ -303,7 +303,7 @@ kj::Promise<Result<kj::Own<File>>> open_image_ends(Directory& directory, std::st
 
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
   const std::string address = fmt::format("quorum://{}/{}", fmt::join(url.hosts, ","), url.name);
-  const QuorumFindings findings = co_await survey_quorum(seams, url, kViewPatience);
+  const QuorumFindings findings = co_await survey_quorum(seams, url, kViewTimeout);
   CO_ASSIGN_OR_RETURN(RemoteLog place, place_from(seams, findings, address));
   const TxId committed = place.committed().txid;
   if (const auto tail = tail_of(findings); tail && tail->end.txid > committed) {
@@ -321,7 +321,7 @@ Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url) {
 }
 
 Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, TxId txid) {
-  const QuorumFindings findings = co_await survey_quorum(seams, url, kSegmentPatience);
+  const QuorumFindings findings = co_await survey_quorum(seams, url, kSegmentTimeout);
   const Result<RemoteLog> place = place_from(seams, findings, url.name);
   if (!place) co_return std::nullopt;
   const RemoteLog& remote = *place;
@@ -334,7 +334,7 @@ Task<std::optional<LogPosition>> before_segment_of(Seams seams, JournalUrl url, 
   for (const RemoteLog::Copy& copy : remote.copies) {
     if (copy.committed.txid < before) continue;
     const auto stream = co_await FrameStream::open(seams, copy.node, remote.journal, after,
-                                                   only_committed, kSegmentPatience);
+                                                   only_committed, kSegmentTimeout);
     if (stream) co_return (*stream)->position();
   }
   co_return std::nullopt;

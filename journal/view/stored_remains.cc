@@ -22,14 +22,14 @@ namespace varve {
 namespace {
 
 constexpr const char* kArchivedJournalsFolder = "journals";
-constexpr std::chrono::seconds kRemainsPatience{10};
+constexpr std::chrono::seconds kRemainsTimeout{10};
 constexpr std::size_t kCommitsAtOnce = 8;
 constexpr std::size_t kLoadedObjectsMax = 256;
 constexpr std::uint64_t kLoadedBytesMax = (kCommitsAtOnce + 2) * kPartBytesMax;
 
 Task<Result<std::shared_ptr<StoredObjects>>> objects_to_read(Seams seams, StoreAddress address) {
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_store(seams, address));
-  const auto objects = std::make_shared<StoredObjects>(seams, kj::mv(store), kRemainsPatience);
+  const auto objects = std::make_shared<StoredObjects>(seams, kj::mv(store), kRemainsTimeout);
   objects->allow_weak_reads();
   co_return objects;
 }

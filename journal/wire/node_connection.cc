@@ -73,8 +73,8 @@ Task<Result<OpenedConnection>> open_connection(Seams seams, std::string address,
 Task<Result<OpenedConnection>> open_or_be_refused(Seams seams, std::string address, wire::Open open,
                                                   std::chrono::nanoseconds patience) {
   std::string doing = fmt::format("connecting to {}", address);
-  DialTurns::Turn turn;
-  if (DialTurns* turns = seams.network.dial_turns()) turn = co_await turns->take(seams, address);
+  DialLimiter::Turn turn;
+  if (DialLimiter* turns = seams.network.dial_turns()) turn = co_await turns->take(seams, address);
   const std::string host = address.substr(0, address.rfind(':'));
   kj::Promise<Result<OpenedConnection>> opening =
       do_open(seams, std::move(address), std::move(open));

@@ -1,5 +1,5 @@
 // The interface through which replicas exchange their state for elections: through journal nodes,
-// or by notes (heartbeat objects) in a store. The links regularly send what ElectionVoice::self()
+// or by notes (heartbeat objects) in a store. The links regularly send what ElectionCallbacks::self()
 // returns, and answer questions from what they last heard of the others. They decide only when a
 // replica starts an election. The safety of the log never depends on them.
 //
@@ -25,9 +25,9 @@ struct Status;
 struct WriterClaim;
 
 // The calls that the links make into their replica.
-class ElectionVoice {
+class ElectionCallbacks {
  public:
-  virtual ~ElectionVoice() noexcept(false) = default;
+  virtual ~ElectionCallbacks() noexcept(false) = default;
 
   virtual wire::ReplicaInfo self() const = 0;
   // Called when an operator asks to transfer the lead to the replica named `to`.
@@ -48,10 +48,10 @@ class ReplicaLinks {
   // Sends this replica's state to the others at once, ahead of the next regular report.
   virtual void tell() = 0;
   // Resolves when one of the answers below may have changed.
-  virtual kj::Promise<void> when_news() = 0;
+  virtual kj::Promise<void> when_changed() = 0;
   // Resolves when the reports are fresh enough to depose a writer that still counts as alive (R98),
   // or after round_trip().
-  virtual kj::Promise<void> hear_anew() { return kj::READY_NOW; }
+  virtual kj::Promise<void> refresh() { return kj::READY_NOW; }
   // Tells the others that this replica has closed.
   virtual kj::Promise<void> leave() { return kj::READY_NOW; }
 

@@ -12,7 +12,7 @@ namespace {
 
 using WorkKind = BackgroundWork::Kind;
 using WorkState = BackgroundWork::State;
-using Tellers = std::vector<wire::ReplicaInfo>;
+using Reporters = std::vector<wire::ReplicaInfo>;
 
 // nullopt: the replica reports nothing about this kind of work.
 std::optional<BackgroundWork> told_work(const wire::ReplicaInfo& replica, WorkKind kind) {
@@ -20,13 +20,13 @@ std::optional<BackgroundWork> told_work(const wire::ReplicaInfo& replica, WorkKi
   return found == replica.background.end() ? std::nullopt : std::optional(*found);
 }
 
-std::string teller_name(const wire::ReplicaInfo& replica) {
+std::string reporter_name(const wire::ReplicaInfo& replica) {
   return replica.name.empty() ? "the writer" : replica.name;
 }
 
 // Picks the active replica with the highest epoch, because a deposed one may still report itself as
 // active.
-const wire::ReplicaInfo* active_teller(const Tellers& there) {
+const wire::ReplicaInfo* active_reporter(const Reporters& there) {
   const wire::ReplicaInfo* newest = nullptr;
   for (const wire::ReplicaInfo& replica : there)
     if (replica.role == wire::ReplicaRole::kActive &&
@@ -36,41 +36,41 @@ const wire::ReplicaInfo* active_teller(const Tellers& there) {
 }
 
 WorkFinding untold_by(const wire::ReplicaInfo& replica, WorkKind kind) {
-  return {kind, WorkVerdict::kUnknown, fmt::format("{} does not tell of it", teller_name(replica))};
+  return {kind, WorkVerdict::kUnknown, fmt::format("{} does not tell of it", reporter_name(replica))};
 }
 
 // Judges work that the active replica's options do not enable. If another replica's options do,
 // that is probably a mistake in the configuration.
-WorkFinding judge_undone(WorkKind kind, const std::string& leader, const Tellers& there,
-                         const Tellers& gone) {
-  for (const Tellers* others : {&there, &gone})
+WorkFinding judge_undone(WorkKind kind, const std::string& leader, const Reporters& there,
+                         const Reporters& gone) {
+  for (const Reporters* others : {&there, &gone})
     for (const wire::ReplicaInfo& other : *others)
       if (const auto work = told_work(other, kind); work && work->state != WorkState::kOff)
         return {kind, WorkVerdict::kUnattended,
                 fmt::format("nobody makes it: {} leads without it in its options, and {}{} has it",
-                            leader, teller_name(other),
+                            leader, reporter_name(other),
                             others == &gone ? ", which is unreachable," : "")};
   for (const wire::ReplicaInfo& other : there)
     if (!told_work(other, kind)) return untold_by(other, kind);
   return {kind, WorkVerdict::kOff, "no replica has it in its options"};
 }
 
-std::optional<std::string> why_at_risk(WorkKind kind, const Tellers& there, bool is_wanted) {
+std::optional<std::string> why_at_risk(WorkKind kind, const Reporters& there, bool is_wanted) {
   for (const wire::ReplicaInfo& replica : there) {
     const std::optional<BackgroundWork> work = told_work(replica, kind);
     if (work && work->state == WorkState::kFailing)
-      return fmt::format("it fails at the standby {}: {}", teller_name(replica), work->problem);
+      return fmt::format("it fails at the standby {}: {}", reporter_name(replica), work->problem);
     if (work && work->state == WorkState::kOff && is_wanted)
       return fmt::format("a failover to {} would end it: its options lack it",
-                         teller_name(replica));
+                         reporter_name(replica));
   }
   return std::nullopt;
 }
 
-WorkFinding judge_kind(WorkKind kind, const Tellers& there, const Tellers& gone) {
-  const wire::ReplicaInfo* leader = active_teller(there);
+WorkFinding judge_kind(WorkKind kind, const Reporters& there, const Reporters& gone) {
+  const wire::ReplicaInfo* leader = active_reporter(there);
   if (leader == nullptr) return {kind, WorkVerdict::kUnknown, "no active replica tells of it"};
-  const std::string name = teller_name(*leader);
+  const std::string name = reporter_name(*leader);
   const std::optional<BackgroundWork> work = told_work(*leader, kind);
   if (work && work->state == WorkState::kFailing)
     return {kind, WorkVerdict::kFailing, fmt::format("it fails at {}: {}", name, work->problem)};
@@ -83,8 +83,8 @@ WorkFinding judge_kind(WorkKind kind, const Tellers& there, const Tellers& gone)
   return {kind, WorkVerdict::kOk, fmt::format("the last attempt of {} has succeeded", name)};
 }
 
-WorkFinding with_age(WorkFinding finding, const Tellers& there) {
-  const wire::ReplicaInfo* leader = active_teller(there);
+WorkFinding with_age(WorkFinding finding, const Reporters& there) {
+  const wire::ReplicaInfo* leader = active_reporter(there);
   const auto work = leader == nullptr ? std::nullopt : told_work(*leader, finding.kind);
   if (!work || !work->age) return finding;
   const auto seconds = work->age->count();
@@ -97,7 +97,7 @@ WorkFinding with_age(WorkFinding finding, const Tellers& there) {
 
 }  // namespace
 
-std::vector<WorkFinding> judge_work(const Tellers& there, const Tellers& gone) {
+std::vector<WorkFinding> judge_work(const Reporters& there, const Reporters& gone) {
   std::vector<WorkFinding> findings{with_age(judge_kind(WorkKind::kCheckpoint, there, gone), there),
                                     with_age(judge_kind(WorkKind::kBackup, there, gone), there)};
   for (const WorkKind kind : {WorkKind::kArchive, WorkKind::kPacking, WorkKind::kStoreCheck}) {

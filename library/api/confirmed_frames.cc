@@ -31,19 +31,19 @@ Task<Result<void>> ConfirmedFrames::begin() {
 }
 
 Task<void> ConfirmedFrames::read_first() {
-  // Frames that continue the token prove that the scout can read up to the token without a wait.
+  // Frames that continue the token prove that the probe can read up to the token without a wait.
   Result<std::vector<FrameView>> first = co_await follower_.frames->next();
   // When the search fails, the user is told of an operator's skip as of one that came later. The
   // feature version is unknown then, and waiting is the safe choice.
   bool has_searched = false;
-  if (first) has_searched = (co_await scout()).has_value();
+  if (first) has_searched = (co_await probe()).has_value();
   has_checksums_ = has_checksums_ || !has_searched;
   got_ = std::move(first);
   arrived_.raise();
 }
 
 // An operator's skip may stand far behind its transaction, so a second follower reads to the end.
-Task<Result<void>> ConfirmedFrames::scout() {
+Task<Result<void>> ConfirmedFrames::probe() {
   TxId reached = from_.after ? from_.after->txid : TxId();
   if (from_.after) {
     // The start of the segment tells the feature version. Only an old log is read beyond it.
@@ -61,7 +61,7 @@ Task<Result<void>> ConfirmedFrames::scout() {
   while (reached < follower_.status.last) {
     CO_ASSIGN_OR_RETURN(const std::vector<FrameView> frames, co_await ahead.frames->next());
     if (frames.empty()) break;
-    if (scouted_from_ == TxId()) scouted_from_ = frames.front().header->first();
+    if (probed_from_ == TxId()) probed_from_ = frames.front().header->first();
     for (const FrameView& frame : frames) note(frame);
     reached = frames.back().header->last();
   }
@@ -108,9 +108,9 @@ Task<Result<ConfirmedFrames::Batch>> ConfirmedFrames::take(std::chrono::nanoseco
     Result<std::vector<FrameView>> frames = *std::exchange(got_, std::nullopt);
     tasks_.add(read());
     if (!frames) co_return fail(frames.error());
-    // The scout may have asked a node that has purged more. It has then missed the skips of these
+    // The probe may have asked a node that has purged more. It has then missed the skips of these
     // frames, and its later records would confirm them.
-    if (!frames->empty() && frames->front().header->first() < std::exchange(scouted_from_, TxId()))
+    if (!frames->empty() && frames->front().header->first() < std::exchange(probed_from_, TxId()))
       later_ = LaterRecords();
     for (FrameView& frame : *frames) {
       note(frame);

@@ -39,7 +39,7 @@ class ConfirmedFrames {
  private:
   Task<Result<JournalFollower>> follow(const FollowFrom& from) const;
   Task<void> read_first();
-  Task<Result<void>> scout();
+  Task<Result<void>> probe();
   Task<void> read();
   void note(const FrameView& frame);
   bool is_confirmed(const FrameHeader& frame) const;
@@ -50,7 +50,7 @@ class ConfirmedFrames {
   const FollowFrom from_;
   JournalFollower follower_;
   LaterRecords later_;
-  TxId scouted_from_;  // the scout's first txid, until the follower has its own first frame
+  TxId probed_from_;  // the probe's first txid, until the follower has its own first frame
   bool has_checksums_ = false;  // an older log never shows what its leader has applied
   std::deque<FrameView> waiting_;
   std::optional<Result<std::vector<FrameView>>> got_;

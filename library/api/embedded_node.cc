@@ -118,10 +118,10 @@ class LoopNode final : public HostedNode {
     return ok();
   }
 
-  LifeSigns look() override {
+  LivenessFindings look() override {
     const bool is_silent = pulse_ && pulse_->is_silent();
     const std::scoped_lock lock(looking_);
-    LifeSigns signs = signs_;
+    LivenessFindings signs = signs_;
     if (is_silent) signs.node_hang = "the event loop of the node does not run";
     return signs;
   }
@@ -167,7 +167,7 @@ class LoopNode final : public HostedNode {
   // --- These functions run on the loop ---
 
   void note_signs() {
-    LifeSigns signs;
+    LivenessFindings signs;
     if (node_.get() != nullptr && !host_.is_daemon) signs.node_addresses = node_->own_addresses();
     // A node with a journal may hold the only way to its files, so it must not be restarted.
     if (node_.get() != nullptr && node_->journals().size() == 0 && opened_ &&
@@ -237,7 +237,7 @@ class LoopNode final : public HostedNode {
 
   std::optional<LoopPulse> pulse_;  // set before start() returns
   std::mutex looking_;
-  LifeSigns signs_;  // under looking_
+  LivenessFindings signs_;  // under looking_
 
   // Only the loop uses these.
   std::optional<PathTarget> opened_;  // the node's directory at the start

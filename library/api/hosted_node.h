@@ -37,7 +37,7 @@ class HostedNode : public EmbeddedNode {
   // The number of journals that the node serves. Any thread but the node's.
   virtual Result<std::size_t> count_journals() = 0;
   // What only a restart can mend at this node. Does not wait. One thread calls it once a second.
-  virtual LifeSigns look() = 0;
+  virtual LivenessFindings look() = 0;
 };
 
 // As EmbeddedNode::start(), for the node of a Service.

@@ -62,7 +62,7 @@ class Liveness::Survey {
 Liveness::Liveness() = default;
 Liveness::~Liveness() = default;
 
-Result<void> Liveness::start(Settings settings, std::function<LifeSigns()> look) {
+Result<void> Liveness::start(Settings settings, std::function<LivenessFindings()> look) {
   settings_ = std::move(settings);
   look_ = std::move(look);
   notifier_ = ServiceNotifier::of_watchdog();
@@ -102,7 +102,7 @@ void Liveness::run(const std::stop_token& stop) {
   }
 }
 
-void Liveness::judge(const LifeSigns& signs) {
+void Liveness::judge(const LivenessFindings& signs) {
   using std::chrono::seconds;
   node_hangs_for_ = signs.node_hang.empty() ? seconds(0) : node_hangs_for_ + kLivenessLook;
   replica_hangs_for_ = signs.replica_hang.empty() ? seconds(0) : replica_hangs_for_ + kLivenessLook;
@@ -117,7 +117,7 @@ void Liveness::judge(const LifeSigns& signs) {
   if (!replica_hangs) survey_ = nullptr;
 }
 
-bool Liveness::has_turn(const LifeSigns& signs) {
+bool Liveness::has_turn(const LivenessFindings& signs) {
   if (!settings_.journal) return replica_hangs_for_ >= settings_.hang_time;
   if (survey_ == nullptr) survey_ = Survey::start(settings_, *settings_.journal);
   const std::optional<ReplicaFindings> found = survey_ ? survey_->findings() : std::nullopt;

@@ -23,7 +23,7 @@
 namespace varve {
 
 // What one look at the process has found.
-struct LifeSigns {
+struct LivenessFindings {
   std::string node_hang{};                    // empty: the node runs, or there is none
   std::string replica_hang{};                 // the same. A client may have caused it on all hosts
   std::vector<std::string> node_addresses{};  // of the node, as a member
@@ -47,7 +47,7 @@ class Liveness {
   Liveness& operator=(const Liveness&) = delete;
 
   // `look` must not wait for anything that can hang. Errors: those of start_thread().
-  Result<void> start(Settings settings, std::function<LifeSigns()> look);
+  Result<void> start(Settings settings, std::function<LivenessFindings()> look);
   // Waits for the thread's end. `look` is not called afterwards.
   void stop();
 
@@ -60,12 +60,12 @@ class Liveness {
   class Survey;
 
   void run(const std::stop_token& stop);
-  void judge(const LifeSigns& signs);
-  bool has_turn(const LifeSigns& signs);
+  void judge(const LivenessFindings& signs);
+  bool has_turn(const LivenessFindings& signs);
   void publish(const std::string& hang, bool needs_restart);
 
   Settings settings_;
-  std::function<LifeSigns()> look_;
+  std::function<LivenessFindings()> look_;
 
   // Only the thread uses these. They count looks, so a process that was frozen has not hung.
   std::chrono::seconds node_hangs_for_{0};

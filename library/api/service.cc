@@ -222,7 +222,7 @@ class WholeService final : public Service {
     return liveness_.start(std::move(settings), [this, &machine] { return look(machine); });
   }
 
-  LifeSigns look(const StateMachine& machine) {
+  LivenessFindings look(const StateMachine& machine) {
     std::unique_lock lock(mutex_);
     LoopReplica* const replica = replica_.get();
     HostedNode* const node = node_.get();
@@ -230,7 +230,7 @@ class WholeService final : public Service {
     if (ending_ && replica != nullptr && replica->writes_image()) return {};
     if (ending_) return {.node_hang = "the stop of the service does not end"};
     lock.unlock();
-    LifeSigns signs = node == nullptr ? LifeSigns() : node->look();
+    LivenessFindings signs = node == nullptr ? LivenessFindings() : node->look();
     const TxId applying = ApplyScope::txid_of(machine);
     const bool has_advanced = std::exchange(applying_, applying) != applying;
     if (replica != nullptr) signs.replica_hang = replica->look_for_hang(has_advanced);

@@ -146,19 +146,19 @@ class ConnectedClient final : public Client {
 
   // --- Called only on the loop ---
   // The submitter and the querier are created on first use, because a client may have the
-  // permission for only one of them. Whichever comes first also creates the connections (lines_).
+  // permission for only one of them. Whichever comes first also creates the connections (connections_).
   template <typename User, typename... More>
   User& made(kj::Own<User>& user, More... more) {
     if (user.get() != nullptr) return *user;
-    const bool is_first = lines_.get() == nullptr;
-    if (is_first) lines_ = kj::heap<ReplicaConnections>(loop_->seams(), Uuid{});
+    const bool is_first = connections_.get() == nullptr;
+    if (is_first) connections_ = kj::heap<ReplicaConnections>(loop_->seams(), Uuid{});
     if constexpr (std::is_same_v<User, Submitter>)
-      user = kj::heap<User>(loop_->seams(), queue_, *lines_, options_.patience);
+      user = kj::heap<User>(loop_->seams(), queue_, *connections_, options_.patience);
     else
-      user = kj::heap<User>(loop_->seams(), *lines_, options_.patience, more...);
+      user = kj::heap<User>(loop_->seams(), *connections_, options_.patience, more...);
     if (!is_first) return *user;
-    for (const std::string& address : options_.replicas) lines_->add(address);
-    if (journal_) search_ = kj::heap<ReplicaSearch>(loop_->seams(), *journal_, *lines_);
+    for (const std::string& address : options_.replicas) connections_->add(address);
+    if (journal_) search_ = kj::heap<ReplicaSearch>(loop_->seams(), *journal_, *connections_);
     return *user;
   }
   void pump() {
@@ -181,7 +181,7 @@ class ConnectedClient final : public Client {
   QueryInbox inbox_;
   std::unique_ptr<Watches> watches_;  // set by start()
   // Used only on the loop.
-  kj::Own<ReplicaConnections> lines_;
+  kj::Own<ReplicaConnections> connections_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> querier_;
   kj::Own<Querier> caller_;
@@ -208,7 +208,7 @@ Task<Result<void>> ConnectedClient::end() {
   caller_ = nullptr;
   watch_sender_ = nullptr;
   submitter_ = nullptr;
-  lines_ = nullptr;
+  connections_ = nullptr;
   while (queue_.tell_refused()) {
   }
   co_return ok();
@@ -229,7 +229,7 @@ void ConnectedClient::submit_within(const Submission& submission, Within deadlin
   Engine::Completion answer = [waiting](Result<Committed> result) {
     waiting->answer(std::move(result));
   };
-  if (const Result<void> valid = check_patience("Within::time", deadline.time); !valid)
+  if (const Result<void> valid = check_timeout("Within::time", deadline.time); !valid)
     return refuse(waiting, answer, valid.error());
   Clock& clock = thread_->seams().clock;
   const std::chrono::nanoseconds until = clock.now() + deadline.time;
@@ -250,20 +250,20 @@ Task<Result<std::string>> ConnectedClient::wait_for_leader() {
   Clock& clock = loop_->seams().clock;
   const auto began = seekers_.insert(clock.now());
   const auto tell_waiting = [this] {
-    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
+    connections_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
                         seekers_.empty() ? std::nullopt : std::optional(*seekers_.begin()));
   };
   tell_waiting();
   const std::chrono::nanoseconds until = *began + options_.patience;
   const auto why_not = [this] {
-    return lines_->why_none_serves(ReplicaConnections::Purpose::kSubmit);
+    return connections_->why_none_serves(ReplicaConnections::Purpose::kSubmit);
   };
-  while (!lines_->leader() && why_not().code() != ErrorCode::kPermission && clock.now() < until)
-    co_await lines_->when_news().exclusiveJoin(clock.after(until - clock.now()));
+  while (!connections_->leader() && why_not().code() != ErrorCode::kPermission && clock.now() < until)
+    co_await connections_->when_changed().exclusiveJoin(clock.after(until - clock.now()));
   seekers_.erase(began);
   tell_waiting();
-  if (const auto leader = lines_->leader()) co_return leader->address;
-  co_return fail(why_not().code(), lines_->what_is_wrong(ReplicaConnections::Purpose::kSubmit));
+  if (const auto leader = connections_->leader()) co_return leader->address;
+  co_return fail(why_not().code(), connections_->what_is_wrong(ReplicaConnections::Purpose::kSubmit));
 }
 
 }  // namespace

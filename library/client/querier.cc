@@ -23,16 +23,16 @@ bool is_the_querys_own_fault(ErrorCode code) {
 
 }  // namespace
 
-Querier::Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience,
+Querier::Querier(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience,
                  bool is_for_calls)
     : seams_(seams),
-      lines_(lines),
-      patience_(patience),
+      connections_(connections),
+      timeout_(patience),
       is_for_calls_(is_for_calls),
       taste_(seams.random.uuid().low),
       pauses_(seams.random, kQueryPauseMin, kQueryPauseMax) {
-  lines_.use_for(purpose_);
-  last_number_ = lines_.take_query_answers(waiter_, std::bind_front(&Querier::on_answers, this));
+  connections_.use_for(purpose_);
+  last_number_ = connections_.take_query_answers(waiter_, std::bind_front(&Querier::on_answers, this));
   tasks_.add(follow_lines());
 }
 
@@ -44,11 +44,11 @@ void Querier::ask(std::vector<Query> queries) {
   }
   tell_waiting();
   send();
-  watch_patience();
+  watch_timeout();
 }
 
 Querier::Replicas Querier::able_replicas() const {
-  return is_for_calls_ ? lines_.taking_calls() : lines_.answering();
+  return is_for_calls_ ? connections_.taking_calls() : connections_.answering();
 }
 
 std::chrono::nanoseconds Querier::unsent_age() const {
@@ -60,14 +60,14 @@ std::chrono::nanoseconds Querier::unsent_age() const {
 }
 
 void Querier::tell_waiting() {
-  lines_.set_waiting(waiter_,
+  connections_.set_waiting(waiter_,
                      open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
 }
 
 // A query has no effect, so it is sent again when its replica has disconnected or is silent (Q6).
 Task<void> Querier::follow_lines() {
   while (true) {
-    co_await lines_.when_news();
+    co_await connections_.when_changed();
     const Replicas replicas = able_replicas();
     for (auto next = open_.begin(); next != open_.end();) {
       const auto open = next++;
@@ -76,11 +76,11 @@ Task<void> Querier::follow_lines() {
       const auto asked =
           std::ranges::find(replicas, connection, &ReplicaConnections::Leading::connection);
       // Such a call stays when the leader appears, or it would run twice.
-      const bool is_passed_on = is_for_calls_ && lines_.passes_calls(connection);
+      const bool is_passed_on = is_for_calls_ && connections_.passes_calls(connection);
       if (!is_passed_on && asked == replicas.end())
         take_back(open, "the connection has ended, or is silent");
-      else if (is_passed_on || asked->standing.reign.value == 0)
-        lines_.use_standbys(waiter_);
+      else if (is_passed_on || asked->state.reign.value == 0)
+        connections_.use_standbys(waiter_);
     }
     send();
   }
@@ -92,10 +92,10 @@ Task<void> Querier::follow_lines() {
 std::optional<std::size_t> Querier::choose(const Replicas& replicas, const Open& open) const {
   const auto* at_least = open.query.wanted ? std::get_if<AtLeast>(&*open.query.wanted) : nullptr;
   const auto rank = [at_least](const ReplicaConnections::Leading& replica) {
-    const submit_wire::Standing& standing = replica.standing;
+    const submit_wire::ReplicaState& state = replica.state;
     const bool spares_leader =
-        at_least != nullptr && standing.reign.value == 0 && standing.applied >= at_least->txid;
-    return std::tuple(spares_leader, standing.reign);
+        at_least != nullptr && state.reign.value == 0 && state.applied >= at_least->txid;
+    return std::tuple(spares_leader, state.reign);
   };
   std::optional<std::size_t> best;
   for (std::size_t step = 0; step < replicas.size(); ++step) {
@@ -110,7 +110,7 @@ void Querier::send() {
   if (unsent_.empty()) return;
   const Replicas replicas = able_replicas();
   if (replicas.empty()) {
-    const Error why = lines_.why_none_serves(purpose_);
+    const Error why = connections_.why_none_serves(purpose_);
     while (why.code() != ErrorCode::kBusy && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
     return;
@@ -134,9 +134,9 @@ void Querier::send() {
     open.connection = replicas[*index].connection;
     open.sending = ++sends_;
     // choose() needs the standbys' heartbeats to learn how far they are.
-    if (replicas[*index].standing.reign.value == 0 ||
+    if (replicas[*index].state.reign.value == 0 ||
         (open.query.wanted && std::holds_alternative<AtLeast>(*open.query.wanted)))
-      lines_.use_standbys(waiter_);
+      connections_.use_standbys(waiter_);
     batches[*index].all.push_back(
         {number, open.query.wanted, as_bytes(open.query.question),
          is_for_calls_ ? submit_wire::Queries::Kind::kCall : submit_wire::Queries::Kind::kQuery, 0,
@@ -155,7 +155,7 @@ void Querier::pause(std::uint64_t number) {
   // The earliest query of a pause decides, so a crowd of refusals costs one search.
   if (const Open& open = open_.at(number); !pause_runs_ || open.sending < earliest_paused_) {
     earliest_paused_ = open.sending;
-    if (!has_overtaken(open)) lines_.try_other_replicas();
+    if (!has_overtaken(open)) connections_.try_other_replicas();
   }
   if (std::exchange(pause_runs_, true)) return;
   tasks_.add(seams_.clock.after(pauses_.next()).then([this] {
@@ -187,7 +187,7 @@ void Querier::on_answers(submit_wire::QueryAnswers answers) {
 
 void Querier::take_back(Opens::iterator open, std::string problem) {
   CHECK(open->second.connection != 0, open->first);
-  if (open->second.query.is_of_client || outlasts_patience(open->second))
+  if (open->second.query.is_of_client || outlasts_timeout(open->second))
     return finish(open, fail(ErrorCode::kBusy, problem));
   open->second.tried.push_back(std::exchange(open->second.connection, 0));
   open->second.problem = std::move(problem);
@@ -206,34 +206,34 @@ void Querier::finish(Opens::iterator open, Result<Answer> answer) {
 
 // A peer would repeat its call after an error, while the leader still runs that call (Q18). The
 // leader's query_time_max, or the end of the connection, ends the wait.
-bool Querier::outlasts_patience(const Open& open) const {
+bool Querier::outlasts_timeout(const Open& open) const {
   return open.connection != 0 && (open.query.is_of_client || open.query.is_of_peer) &&
-         seams_.clock.now() >= open.since + patience_;
+         seams_.clock.now() >= open.since + timeout_;
 }
 
-void Querier::watch_patience() {
+void Querier::watch_timeout() {
   if (timer_runs_) return;
   const auto oldest = std::ranges::find_if_not(
-      open_, [this](const auto& one) { return outlasts_patience(one.second); });
+      open_, [this](const auto& one) { return outlasts_timeout(one.second); });
   if (oldest == open_.end()) return;
   timer_runs_ = true;
-  const std::chrono::nanoseconds until = oldest->second.since + patience_;
+  const std::chrono::nanoseconds until = oldest->second.since + timeout_;
   tasks_.add(seams_.clock.after(until - seams_.clock.now()).then([this] {
     timer_runs_ = false;
     fail_late_queries();
     send();
-    watch_patience();
+    watch_timeout();
   }));
 }
 
 void Querier::fail_late_queries() {
   auto next = open_.begin();
-  while (next != open_.end() && seams_.clock.now() >= next->second.since + patience_) {
+  while (next != open_.end() && seams_.clock.now() >= next->second.since + timeout_) {
     const auto late = next++;
-    if (outlasts_patience(late->second)) continue;
+    if (outlasts_timeout(late->second)) continue;
     finish(late, fail(ErrorCode::kBusy, fmt::format("no answer to a {} within {} ms: {}",
                                                     is_for_calls_ ? "call" : "query",
-                                                    patience_ / std::chrono::milliseconds(1),
+                                                    timeout_ / std::chrono::milliseconds(1),
                                                     what_is_wrong(late->second))));
   }
 }
@@ -241,7 +241,7 @@ void Querier::fail_late_queries() {
 std::string Querier::what_is_wrong(const Open& open) const {
   if (!able_replicas().empty())
     return open.problem.empty() ? "it is slow, or waits behind slow ones" : open.problem;
-  return lines_.what_is_wrong(purpose_);
+  return connections_.what_is_wrong(purpose_);
 }
 
 void Querier::close() {

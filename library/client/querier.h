@@ -27,9 +27,9 @@ namespace varve {
 
 class Querier {
  public:
-  // `lines` must outlive the querier. `patience` is the timeout of each query. A querier for calls
+  // `connections` must outlive the querier. `patience` is the timeout of each query. A querier for calls
   // sends to the leader, or through a standby.
-  Querier(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience,
+  Querier(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience,
           bool is_for_calls = false);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw
   KJ_DISALLOW_COPY(Querier);
@@ -62,14 +62,14 @@ class Querier {
   void take_back(Opens::iterator open, std::string problem);
   void finish(Opens::iterator open, Result<Answer> answer);
   void tell_waiting();
-  bool outlasts_patience(const Open& open) const;
-  void watch_patience();
+  bool outlasts_timeout(const Open& open) const;
+  void watch_timeout();
   void fail_late_queries();
   std::string what_is_wrong(const Open& open) const;
 
   Seams seams_;
-  ReplicaConnections& lines_;
-  const std::chrono::nanoseconds patience_;
+  ReplicaConnections& connections_;
+  const std::chrono::nanoseconds timeout_;
   const bool is_for_calls_;
   const ReplicaConnections::Purpose purpose_ =
       is_for_calls_ ? ReplicaConnections::Purpose::kSubmit : ReplicaConnections::Purpose::kQuery;

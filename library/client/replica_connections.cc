@@ -100,7 +100,7 @@ void ReplicaConnections::relist() {
   Uuid self;
   for (const Line& line : lines_) {
     if (!line.directory || !is_of_journal(line)) continue;
-    if (line.is_self) self = line.standing->replica;
+    if (line.is_self) self = line.state->replica;
     replicas.insert(replicas.end(), line.directory->replicas.begin(),
                     line.directory->replicas.end());
   }
@@ -114,14 +114,14 @@ void ReplicaConnections::relist() {
       if (std::ranges::count(listed, replica.id) == 0) listed.push_back(replica.id);
       active = active || replica.leads;
     }
-    if (std::exchange(line.is_listed_as_active, active) != active && line.problem) news_.raise();
+    if (std::exchange(line.is_listed_as_active, active) != active && line.problem) changed_.raise();
     if (std::exchange(line.listed, listed) == listed) continue;
     line.try_again.raise();
   }
   const auto is_gone = [](const Line& line) {
     return !line.given && line.listed.empty() && line.problem;
   };
-  if (lines_.remove_if(is_gone) > 0) news_.raise();
+  if (lines_.remove_if(is_gone) > 0) changed_.raise();
 }
 
 // --- Which journal is meant (U8) ---
@@ -137,7 +137,7 @@ void ReplicaConnections::keep_to(Uuid journal) {
     Line& line = *std::ranges::find(lines_, connection, &Line::connection);
     hear(line, *line.directory);
   }
-  news_.raise();
+  changed_.raise();
 }
 
 void ReplicaConnections::set_awaits_nodes(bool awaits) {
@@ -187,7 +187,7 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
   Line* best = nullptr;
   for (Line& line : lines_) {
     if (!is_of_journal(line) || !line.is_for(Purpose::kSubmit)) continue;
-    if (line.standing->reign > (best == nullptr ? Epoch{0} : best->standing->reign)) best = &line;
+    if (line.state->reign > (best == nullptr ? Epoch{0} : best->state->reign)) best = &line;
   }
   if (best == nullptr) return std::nullopt;
   Leading leading = best->as_leading();
@@ -197,7 +197,7 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
 
 bool ReplicaConnections::can_submit_to(Uuid replica) const {
   return std::ranges::any_of(lines_, [&](const Line& line) {
-    return is_of_journal(line) && line.standing->replica == replica &&
+    return is_of_journal(line) && line.state->replica == replica &&
            line.is_for(Purpose::kSubmit);
   });
 }
@@ -206,7 +206,7 @@ bool ReplicaConnections::passes_calls(std::uint64_t connection) const {
   const auto line = std::ranges::find(lines_, connection, &Line::connection);
   return !is_replica_ && line != lines_.end() && is_of_journal(*line) &&
          line->is_for(Purpose::kSubmit) && line->directory && line->directory->passes_calls &&
-         line->standing->reign.value == 0 && line->silent_for < kSilenceMaxForQueries;
+         line->state->reign.value == 0 && line->silent_for < kSilenceMaxForQueries;
 }
 
 std::vector<ReplicaConnections::Leading> ReplicaConnections::taking_calls() {
@@ -237,14 +237,14 @@ StreamChannel* ReplicaConnections::channel_of(std::uint64_t connection) {
 ReplicaConnections::Knowledge ReplicaConnections::knowledge() const {
   Knowledge known;
   for (const Line& line : lines_) {
-    if (!line.standing && !line.problem) known.awaits_first_answer = true;
+    if (!line.state && !line.problem) known.awaits_first_answer = true;
     if (!line.directory || !is_of_journal(line)) continue;
     // A replica without elections has no list. Neither has one that reaches no node.
     if (line.directory->replicas.empty()) continue;
     known.has_directory = true;
     if (line.silent_for >= kHeartbeatIsLate) continue;
     known.hears_directory = true;
-    if (line.standing->reign.value > 0) known.hears_leader = true;
+    if (line.state->reign.value > 0) known.hears_leader = true;
   }
   return known;
 }
@@ -266,7 +266,7 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
 bool ReplicaConnections::is_journal_replaced() const {
   if (nodes_are_foreign_) return true;
   const auto is_foreign = [this](const Line& line) {
-    return line.standing && !is_of_journal(line);
+    return line.state && !is_of_journal(line);
   };
   return !journal_.is_nil() && 2 * std::ranges::count_if(lines_, is_foreign) > std::ssize(lines_);
 }
@@ -274,7 +274,7 @@ bool ReplicaConnections::is_journal_replaced() const {
 void ReplicaConnections::set_refusal(Error why) {
   refusal_ = std::move(why);
   refused_until_ = seams_.clock.now() + std::chrono::seconds(1);
-  news_.raise();
+  changed_.raise();
 }
 
 Error ReplicaConnections::why_none_serves(Purpose purpose) const {
@@ -295,8 +295,8 @@ Error ReplicaConnections::why_none_serves(Purpose purpose) const {
       text = fmt::format("the journal names {} as the leader, and it is not reached", line.address);
     }
     const char* what = "has not answered yet";
-    if (line.standing) what = is_of_journal(line) ? "is a standby" : "belongs to another journal";
-    if (line.standing && journal_.is_nil()) what = "is not known to belong to the journal yet";
+    if (line.state) what = is_of_journal(line) ? "is a standby" : "belongs to another journal";
+    if (line.state && journal_.is_nil()) what = "is not known to belong to the journal yet";
     if (line.silent_for >= kSilenceMaxForQueries) what = "is silent";
     reasons += "; " + (problem ? problem->text() : line.address + " " + what);
     denied = denied || denies;
@@ -315,7 +315,7 @@ std::string ReplicaConnections::what_is_wrong(Purpose purpose) const {
 
 // The address is not known to belong to the one replica that has answered there.
 bool ReplicaConnections::may_be_balancer(const Line& line) const {
-  if (!line.standing || line.is_self) return false;
+  if (!line.state || line.is_self) return false;
   if (!line.directory || line.directory->replicas.empty()) return lines_.size() == 1;
   return line.listed.size() > 1 || (line.given && line.listed.empty());
 }
@@ -323,11 +323,11 @@ bool ReplicaConnections::may_be_balancer(const Line& line) const {
 // A live replica of the journal claims this address, and a process that belongs elsewhere has
 // answered. Only a new connection follows the changed name (R162).
 bool ReplicaConnections::is_astray(const Line& line) const {
-  if (!line.standing || line.is_self || line.listed.empty()) return false;
+  if (!line.state || line.is_self || line.listed.empty()) return false;
   const auto lists_it = [&line](const Line& one) {
     // No list gives the own replica a line, because the line in memory leads there.
-    if (one.is_self) return one.standing && one.standing->replica == line.standing->replica;
-    return std::ranges::count(one.listed, line.standing->replica) > 0;
+    if (one.is_self) return one.state && one.state->replica == line.state->replica;
+    return std::ranges::count(one.listed, line.state->replica) > 0;
   };
   if (lists_it(line) || !knowledge().has_directory) return false;
   return !is_of_journal(line) || std::ranges::any_of(lines_, lists_it);
@@ -343,7 +343,7 @@ bool ReplicaConnections::needs_another_replica(const Line& line) {
 }
 
 void ReplicaConnections::try_other_replicas() {
-  for (Line& line : lines_) line.wants_another = line.standing && line.is_for(Purpose::kQuery);
+  for (Line& line : lines_) line.wants_another = line.state && line.is_for(Purpose::kQuery);
 }
 
 Task<void> ReplicaConnections::keep(Line& line) {
@@ -351,7 +351,7 @@ Task<void> ReplicaConnections::keep(Line& line) {
   while (true) {
     const std::chrono::nanoseconds began = seams_.clock.now();
     const Error ended = co_await connect_with_either_greeting(line);
-    if (line.standing && seams_.clock.now() - began > kRedialMax) pauses.reset();
+    if (line.state && seams_.clock.now() - began > kRedialMax) pauses.reset();
     std::chrono::nanoseconds pause = pauses.next();
     if (line.channel.get() == nullptr && ended.code() == ErrorCode::kClosed)
       pause = std::min(pause, kRedialMaxAtClosedPort);
@@ -361,18 +361,18 @@ Task<void> ReplicaConnections::keep(Line& line) {
       pause = kRedialMin;
     line.problem = ended;
     line.wants_another = false;
-    line.last_answer = std::exchange(line.standing, std::nullopt);
+    line.last_answer = std::exchange(line.state, std::nullopt);
     line.directory.reset();
     line.silent_for = std::chrono::nanoseconds(0);
     line.channel = nullptr;
     if (line.given) choose_among_given();  // which could remove any other line, and so this task
-    news_.raise();
+    changed_.raise();
     co_await line.try_again.wait().exclusiveJoin(seams_.clock.after(pause));
     // An idle client needs only one connection, so it does not reconnect while another replica
     // provides a directory (U14). A line that was refused with kPermission reconnects anyway:
     // requests fail at once with that error, so it must not be stale.
     while (ended.code() != ErrorCode::kPermission && !waits_since() && knowledge().has_directory)
-      co_await waiting_.wait().exclusiveJoin(news_.wait());
+      co_await waiting_.wait().exclusiveJoin(changed_.wait());
   }
 }
 
@@ -382,7 +382,7 @@ Task<Error> ReplicaConnections::connect_with_either_greeting(Line& line) {
   std::array<std::optional<Error>, 2> denials;
   while (true) {
     const Error ended = (co_await converse(line)).error();
-    const bool is_denied = !line.standing && ended.code() == ErrorCode::kPermission;
+    const bool is_denied = !line.state && ended.code() == ErrorCode::kPermission;
     if (is_denied) {
       denials.at(static_cast<std::size_t>(line.purpose)) = ended;
       line.purpose = other_than(line.purpose);
@@ -396,8 +396,8 @@ Task<Error> ReplicaConnections::connect_with_either_greeting(Line& line) {
 Task<Result<void>> ReplicaConnections::converse(Line& line) {
   using Connected = Result<kj::Own<kj::AsyncIoStream>>;
   const std::string doing = "connecting to " + line.address;
-  DialTurns::Turn turn;
-  if (DialTurns* turns = seams_.network.dial_turns())
+  DialLimiter::Turn turn;
+  if (DialLimiter* turns = seams_.network.dial_turns())
     turn = co_await turns->take(seams_, line.address);
   kj::Promise<Connected> connecting =
       kj::evalNow(line.connect)
@@ -418,7 +418,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
   kj::Promise<Result<void>> hearing = hear_all(line);
   const Result<void> ended = co_await hearing.exclusiveJoin(wait_for_silence(line));
   // A client that has been answered before needs no advice: this replica has probably ended.
-  if (line.standing || knowledge().has_directory || ended.error().code() != ErrorCode::kClosed)
+  if (line.state || knowledge().has_directory || ended.error().code() != ErrorCode::kClosed)
     co_return ended;
   co_return fail(ErrorCode::kClosed,
                  ended.error().text() +
@@ -438,9 +438,9 @@ Task<Result<void>> ReplicaConnections::hear_all(Line& line) {
       on_answers(std::move(*answers));
     } else if (query_answers != nullptr) {
       hear(std::move(*query_answers));
-    } else if (const auto* standing = std::get_if<submit_wire::Standing>(&*message)) {
+    } else if (const auto* state = std::get_if<submit_wire::ReplicaState>(&*message)) {
       if (!line.directory) co_return fail(peer_is_too_old(line.address));
-      hear(line, *standing);
+      hear(line, *state);
     } else if (auto* directory = std::get_if<submit_wire::Directory>(&*message)) {
       hear(line, std::move(*directory));
     } else if (const auto* refusal = std::get_if<submit_wire::Refusal>(&*message)) {
@@ -472,13 +472,13 @@ void ReplicaConnections::hear(submit_wire::QueryAnswers answers) {
   }
 }
 
-void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing) {
-  const bool is_first = !line.standing;
-  if (is_first || line.standing->reign != standing.reign) news_.raise();
-  line.standing = standing;
+void ReplicaConnections::hear(Line& line, const submit_wire::ReplicaState& state) {
+  const bool is_first = !line.state;
+  if (is_first || line.state->reign != state.reign) changed_.raise();
+  line.state = state;
   line.problem.reset();
   if (!is_first) return;
-  line.last_answer = standing;
+  line.last_answer = state;
   CHECK(line.directory.has_value(), line.address);
   line.denials = {};
   if (const Purpose other = other_than(line.purpose); !line.directory->serves_both)
@@ -490,22 +490,22 @@ void ReplicaConnections::hear(Line& line, const submit_wire::Standing& standing)
   hear(line, *line.directory);
 }
 
-// The first directory arrives before the Standing that names the replica's journal. It is only
-// stored here, and this function is called again after that Standing.
+// The first directory arrives before the ReplicaState that names the replica's journal. It is only
+// stored here, and this function is called again after that ReplicaState.
 void ReplicaConnections::hear(Line& line, submit_wire::Directory directory) {
   line.directory = std::move(directory);
   if (!is_of_journal(line) || line.directory->replicas.empty()) return;
   election_timeout_ = std::chrono::milliseconds(line.directory->election_timeout_ms);
   listed_by_journal_.clear();
   relist();
-  news_.raise();
+  changed_.raise();
 }
 
 // While the leader is heard, a standby that owes nothing costs no timer and no heartbeat. If the
 // list names another process at its address, the connection may be dead.
 bool ReplicaConnections::needs_watching(const Line& line) const {
-  return !is_of_journal(line) || line.standing->reign.value > 0 || uses_standbys_.any() ||
-         std::ranges::count(line.listed, line.standing->replica) == 0 || !knowledge().hears_leader;
+  return !is_of_journal(line) || line.state->reign.value > 0 || uses_standbys_.any() ||
+         std::ranges::count(line.listed, line.state->replica) == 0 || !knowledge().hears_leader;
 }
 
 // Resolves with an error when the replica has been silent for too long. Silence is counted in timer
@@ -529,10 +529,10 @@ Task<Result<void>> ReplicaConnections::wait_for_silence(Line& line) {
     line.silent_for = has_heard ? std::chrono::nanoseconds(0) : line.silent_for + kSilenceStep;
     if (took_queries != (line.silent_for < kSilenceMaxForQueries) ||
         was_on_time != (line.silent_for < kHeartbeatIsLate))
-      news_.raise();
+      changed_.raise();
     while (has_heard && line.directory) {
       if (!needs_watching(line))
-        co_await news_.wait().exclusiveJoin(standbys_used_.wait());
+        co_await changed_.wait().exclusiveJoin(standbys_used_.wait());
       else if (!waits_since())
         co_await waiting_.wait();
       else

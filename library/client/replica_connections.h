@@ -61,7 +61,7 @@ class ReplicaConnections {
 
     const std::string& address;
     StreamChannel& channel;
-    const submit_wire::Standing& standing;
+    const submit_wire::ReplicaState& state;
     std::uint64_t connection;  // a number that no other connection has
     std::size_t call_window = submit_wire::kQueryWindow;
     bool takes_residue_notes = false;
@@ -132,7 +132,7 @@ class ReplicaConnections {
   // The text of that error, and what `explain` adds.
   std::string what_is_wrong(Purpose purpose) const;
   // Resolves when the result of any accessor may have changed, except that of waits_since().
-  kj::Promise<void> when_news() { return news_.wait(); }
+  kj::Promise<void> when_changed() { return changed_.wait(); }
 
   // What the client knows from the connected replicas, without asking the journal.
   struct Knowledge {
@@ -168,7 +168,7 @@ class ReplicaConnections {
     Leading as_leading() {
       return {.address = address,
               .channel = *channel,
-              .standing = *standing,
+              .state = *state,
               .connection = connection,
               .takes_residue_notes = directory && directory->takes_residue_notes};
     }
@@ -181,7 +181,7 @@ class ReplicaConnections {
     std::array<std::optional<Error>, 2> denials;
     bool given = false;
     // Its vote on the journal: the answer on the last connection, even if that has ended.
-    std::optional<submit_wire::Standing> last_answer;
+    std::optional<submit_wire::ReplicaState> last_answer;
     bool is_late = false;  // the choice of the journal waits no longer for its first answer
     bool is_self = false;
     std::vector<Uuid> listed;  // the replicas that the journal has at this address
@@ -191,7 +191,7 @@ class ReplicaConnections {
     // The state of the current connection.
     kj::Own<StreamChannel> channel;
     std::uint64_t connection = 0;
-    std::optional<submit_wire::Standing> standing;
+    std::optional<submit_wire::ReplicaState> state;
     std::optional<submit_wire::Directory> directory;
     std::chrono::nanoseconds silent_for{0};
 
@@ -204,7 +204,7 @@ class ReplicaConnections {
   void relist();
   void choose_among_given();
   bool is_of_journal(const Line& line) const {
-    return line.standing && line.standing->journal == journal_;
+    return line.state && line.state->journal == journal_;
   }
 
   bool may_be_balancer(const Line& line) const;
@@ -214,7 +214,7 @@ class ReplicaConnections {
   Task<Error> connect_with_either_greeting(Line& line);
   Task<Result<void>> converse(Line& line);
   Task<Result<void>> hear_all(Line& line);
-  void hear(Line& line, const submit_wire::Standing& standing);
+  void hear(Line& line, const submit_wire::ReplicaState& state);
   void hear(submit_wire::QueryAnswers answers);
   void hear(Line& line, submit_wire::Directory directory);
   bool needs_watching(const Line& line) const;
@@ -238,7 +238,7 @@ class ReplicaConnections {
   std::chrono::nanoseconds refused_until_{0};
   Signal waiting_;
   Signal standbys_used_;
-  Signal news_;
+  Signal changed_;
   std::list<Line> lines_;  // destroyed first
 };
 

@@ -25,10 +25,10 @@ std::vector<wire::ReplicaInfo> replicas_in(const ReplicaFindings& findings) {
 
 }  // namespace
 
-ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines)
-    : seams_(seams), journal_(seams, std::move(journal)), lines_(lines) {
-  lines.explain = [this] { return problem_; };
-  lines.set_awaits_nodes(true);
+ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& connections)
+    : seams_(seams), journal_(seams, std::move(journal)), connections_(connections) {
+  connections.explain = [this] { return problem_; };
+  connections.set_awaits_nodes(true);
   tasks_.add(run());
 }
 
@@ -36,22 +36,22 @@ ReplicaSearch::ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections
 // once, so the client relies on it. But if it has named no leader after two election timeouts, it
 // may be partitioned from the others.
 bool ReplicaSearch::is_needed() const {
-  const auto since = lines_.waits_since();
-  const ReplicaConnections::Knowledge known = lines_.knowledge();
+  const auto since = connections_.waits_since();
+  const ReplicaConnections::Knowledge known = connections_.knowledge();
   if (!since || known.hears_leader) return false;
   const std::chrono::nanoseconds waited = seams_.clock.now() - *since;
-  if (known.hears_directory) return waited >= 2 * lines_.election_timeout();
-  if (lines_.leader()) return waited >= kAnswerIsLate;
-  return !known.awaits_first_answer || waited >= lines_.election_timeout();
+  if (known.hears_directory) return waited >= 2 * connections_.election_timeout();
+  if (connections_.leader()) return waited >= kAnswerIsLate;
+  return !known.awaits_first_answer || waited >= connections_.election_timeout();
 }
 
 // Keeps the list of journal nodes current, because the client must know the new members before the
 // last old one is gone (R78). The nodes are polled only if no directory names them.
 void ReplicaSearch::follow_members() {
-  journal_.keep_to(lines_.journal());
-  if (std::vector<std::string> nodes = lines_.nodes(); !nodes.empty())
+  journal_.keep_to(connections_.journal());
+  if (std::vector<std::string> nodes = connections_.nodes(); !nodes.empty())
     journal_.take(std::move(nodes));
-  else if (!lines_.knowledge().awaits_first_answer)
+  else if (!connections_.knowledge().awaits_first_answer)
     journal_.track();
 }
 
@@ -63,14 +63,14 @@ Task<void> ReplicaSearch::run() {
     const std::chrono::nanoseconds next_at = ended + pauses.next();
     do {
       follow_members();
-      if (lines_.knowledge().hears_leader) {
+      if (connections_.knowledge().hears_leader) {
         problem_.clear();
-        co_await lines_.when_news();
+        co_await connections_.when_changed();
         continue;
       }
       kj::Promise<void> look =
-          lines_.waits_since() ? seams_.clock.after(kSearchLook) : lines_.when_waiting();
-      co_await lines_.when_news().exclusiveJoin(kj::mv(look));
+          connections_.waits_since() ? seams_.clock.after(kSearchLook) : connections_.when_waiting();
+      co_await connections_.when_changed().exclusiveJoin(kj::mv(look));
     } while (!is_needed() || seams_.clock.now() < next_at);
     if (seams_.clock.now() > ended + 2 * kSearchPauseMax) pauses.reset();
   }
@@ -81,22 +81,22 @@ Task<void> ReplicaSearch::ask_journal() {
   const JournalUrl url = journal_.url();
   kj::Own<ReplicaSurvey> survey = survey_replicas(seams_, url, SurveyProof::kNotNeeded);
   do {
-    co_await survey->when_news();
+    co_await survey->when_changed();
     const ReplicaFindings findings = survey->findings();
     problem_ = findings.leader() == nullptr ? findings.why_nobody_leads().text() : "";
     if (findings.is_certain) {
-      lines_.set_listed(replicas_in(findings));
-      lines_.keep_to(findings.namespace_id);
+      connections_.set_listed(replicas_in(findings));
+      connections_.keep_to(findings.namespace_id);
     }
     const auto foreign = std::ranges::count_if(findings.nodes, &NodeFinding::is_foreign);
-    lines_.set_nodes_are_foreign(2 * foreign > std::ssize(findings.nodes));
+    connections_.set_nodes_are_foreign(2 * foreign > std::ssize(findings.nodes));
     if (findings.refusal && findings.refusal->code() == ErrorCode::kPermission)
-      lines_.set_refusal(*findings.refusal);
+      connections_.set_refusal(*findings.refusal);
     if (!survey->has_heard_all()) continue;
     // A client that reaches no node can still use the replicas that its user has named.
-    lines_.set_awaits_nodes(findings.ambiguity || !findings.namespace_id.is_nil());
+    connections_.set_awaits_nodes(findings.ambiguity || !findings.namespace_id.is_nil());
     follow_members();
-  } while (survey->has_heard_all() ? is_needed() : !lines_.knowledge().hears_leader);
+  } while (survey->has_heard_all() ? is_needed() : !connections_.knowledge().hears_leader);
 }
 
 }  // namespace varve

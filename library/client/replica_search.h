@@ -21,9 +21,9 @@ namespace varve {
 
 class ReplicaSearch {
  public:
-  // `lines` must outlive the search. Preconditions: lines.use_for() has been called, and
+  // `connections` must outlive the search. Preconditions: connections.use_for() has been called, and
   // replicas_meet_at(journal) is true.
-  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& lines);
+  ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& connections);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);
 
@@ -35,7 +35,7 @@ class ReplicaSearch {
 
   Seams seams_;
   TrackedJournal journal_;
-  ReplicaConnections& lines_;
+  ReplicaConnections& connections_;
   std::string problem_;  // the journal's reason why there is no leader; empty: there is one
   Tasks tasks_;          // destroyed first
 };

@@ -18,10 +18,10 @@ static_assert(submit_wire::kWindow <= kAnswersOfAClientMax);
 
 constexpr std::chrono::milliseconds kRoundPauseMin{50};
 constexpr std::chrono::milliseconds kRoundPauseMax{500};
-constexpr std::chrono::seconds kClosePatience{5};
+constexpr std::chrono::seconds kCloseTimeout{5};
 // How long a transaction is retried while the journal is full. A running checkpoint may free space
 // soon.
-constexpr std::chrono::nanoseconds kFullPatienceMax = std::chrono::seconds(3);
+constexpr std::chrono::nanoseconds kFullTimeoutMax = std::chrono::seconds(3);
 
 // Owns the memory of a batch's transactions. A FrameBuilder cannot be read back, so the batch is
 // sealed with a dummy epoch and txid.
@@ -36,22 +36,22 @@ struct ReadBatch {
 
 }  // namespace
 
-Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& lines,
+Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& connections,
                      std::chrono::nanoseconds patience, Shows shows)
     : seams_(seams),
       queue_(queue),
-      lines_(lines),
-      patience_(patience),
+      connections_(connections),
+      timeout_(patience),
       shows_(std::move(shows)),
       round_pauses_(seams.random, kRoundPauseMin, kRoundPauseMax) {
-  lines_.use_for(ReplicaConnections::Purpose::kSubmit);
-  lines_.on_answers = [this](submit_wire::Answers answers) { on_answers(std::move(answers)); };
+  connections_.use_for(ReplicaConnections::Purpose::kSubmit);
+  connections_.on_answers = [this](submit_wire::Answers answers) { on_answers(std::move(answers)); };
   tasks_.add(follow_lines());
 }
 
 Task<void> Submitter::follow_lines() {
   while (true) {
-    co_await lines_.when_news();
+    co_await connections_.when_changed();
     pump();
   }
 }
@@ -63,8 +63,8 @@ void Submitter::pump() {
   take();
   send();
   if (answered_.empty() && open_.empty()) queue_.tell_refused();
-  watch_patience();
-  lines_.set_waiting(ReplicaConnections::Waiter::kSubmitter,
+  watch_timeout();
+  connections_.set_waiting(ReplicaConnections::Waiter::kSubmitter,
                      open_.empty() ? std::nullopt : std::optional(open_.front().taken.since));
 }
 
@@ -96,26 +96,26 @@ void Submitter::take() {
 
 void Submitter::send() {
   if (open_.empty()) return;
-  const std::optional<ReplicaConnections::Leading> leader = lines_.leader();
+  const std::optional<ReplicaConnections::Leading> leader = connections_.leader();
   if (!leader) {
-    const Error why = lines_.why_none_serves(ReplicaConnections::Purpose::kSubmit);
+    const Error why = connections_.why_none_serves(ReplicaConnections::Purpose::kSubmit);
     if (why.code() == ErrorCode::kPermission) give_up(why);
     return;
   }
   const bool goes_on =
-      in_round_ && leader->connection == connection_ && leader->standing.reign == reign_;
+      in_round_ && leader->connection == connection_ && leader->state.reign == reign_;
   if (!goes_on && !begin_round(*leader)) return;
   while (sent_ < std::min(open_.size(), submit_wire::kWindow)) send_batch(*leader);
 }
 
 // A round begins with the first transaction that has no answer (U1).
 bool Submitter::begin_round(const ReplicaConnections::Leading& leader) {
-  const Epoch reign = leader.standing.reign;
+  const Epoch reign = leader.state.reign;
   // A transaction that was sent never goes to an older term, whose leader cannot know what a newer
   // leader has done with it (U3).
   if (open_.front().sends > 0 && reign < reign_) return false;
   if (pauses_ && reign == reign_) return false;
-  if (!next_) next_ = SubmissionId{{seams_.random.uuid(), leader.standing.applied}, 1};
+  if (!next_) next_ = SubmissionId{{seams_.random.uuid(), leader.state.applied}, 1};
   if (reign != reign_) committed_ = {};  // a restore may have taken the log back
   ++round_;
   in_round_ = true;
@@ -137,7 +137,7 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
     // A leader of any release answers a transaction of this size only from its client table.
     const std::size_t size = open.unfit ? UINT32_MAX : open.transaction.size();
     Form form = size > kPieceBytes ? Form::kInPieces : Form::kWhole;
-    if (size > leader.standing.transaction_bytes_max) form = Form::kLeftOut;
+    if (size > leader.state.transaction_bytes_max) form = Form::kLeftOut;
     if (form == Form::kInPieces && !batch.entries.empty()) break;
     for (std::size_t at = 0; form == Form::kInPieces && at < size; at += kPieceBytes) {
       const Bytes piece = open.transaction.subspan(at, std::min(kPieceBytes, size - at));
@@ -150,7 +150,7 @@ void Submitter::send_batch(const ReplicaConnections::Leading& leader) {
       batch.entries.back().digest = static_cast<std::uint32_t>(open.digest);
     else if (leader.takes_residue_notes)
       batch.entries.back().residue = open.residue;
-    if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.standing.applied);
+    if (open.sends++ == 0) open.sent_after = std::max(committed_, leader.state.applied);
     bytes += size;
   }
   submit_wire::send(leader.channel, std::move(batch));
@@ -166,7 +166,7 @@ void Submitter::on_answers(submit_wire::Answers answers) {
   if (answers.rest != Rest::kWait) in_round_ = false;
   problem_ = std::move(answers.why);
   if (answers.is_full && !open_.empty() &&
-      seams_.clock.now() >= open_.front().taken.since + std::min(patience_ / 2, kFullPatienceMax))
+      seams_.clock.now() >= open_.front().taken.since + std::min(timeout_ / 2, kFullTimeoutMax))
     give_up(Error(ErrorCode::kNoSpace, problem_), true);
   if (answers.rest == Rest::kSendLater && !std::exchange(pauses_, true)) {
     tasks_.add(seams_.clock.after(round_pauses_.next()).then([this] {
@@ -213,7 +213,7 @@ void Submitter::tell_answered() {
   for (; !answered_.empty(); answered_.pop_front()) {
     Answered& first = answered_.front();
     if (first.result && shows_ && !shows_(first.result->txid)) {
-      if (seams_.clock.now() < first.taken.since + patience_) break;
+      if (seams_.clock.now() < first.taken.since + timeout_) break;
       first.result = fail(ErrorCode::kOutcomeUnknown,
                           fmt::format("it is committed as txid {}, and this replica has not "
                                       "applied it in time",
@@ -232,25 +232,25 @@ void Submitter::tell_answered() {
 
 // --- Giving up ---
 
-void Submitter::watch_patience() {
+void Submitter::watch_timeout() {
   if (timer_runs_ || (answered_.empty() && open_.empty())) return;
   const Taken& oldest = answered_.empty() ? open_.front().taken : answered_.front().taken;
   timer_runs_ = true;
-  tasks_.add(seams_.clock.after(oldest.since + patience_ - seams_.clock.now()).then([this] {
+  tasks_.add(seams_.clock.after(oldest.since + timeout_ - seams_.clock.now()).then([this] {
     timer_runs_ = false;
-    if (!open_.empty() && seams_.clock.now() >= open_.front().taken.since + patience_)
+    if (!open_.empty() && seams_.clock.now() >= open_.front().taken.since + timeout_)
       give_up(Error(ErrorCode::kBusy,
                     fmt::format("no answer within {} ms: {}",
-                                patience_ / std::chrono::milliseconds(1), what_is_wrong())));
+                                timeout_ / std::chrono::milliseconds(1), what_is_wrong())));
     pump();
   }));
 }
 
 std::string Submitter::what_is_wrong() const {
-  if (const std::optional<ReplicaConnections::Leading> leader = lines_.leader())
+  if (const std::optional<ReplicaConnections::Leading> leader = connections_.leader())
     return fmt::format("{} leads{}{}", leader->address,
                        problem_.empty() ? "" : ", and says: ", problem_);
-  return lines_.what_is_wrong(ReplicaConnections::Purpose::kSubmit);
+  return connections_.what_is_wrong(ReplicaConnections::Purpose::kSubmit);
 }
 
 // Fails all open transactions, so that none takes effect after a gap. If any was sent, its number
@@ -285,8 +285,8 @@ Task<void> Submitter::close() {
   kj::Promise<void> all_told = told->wait();
   Engine::Completion last = [told](const Result<Committed>&) { told->raise(); };
   queue_.submit(Bytes(), last, SubmitQueue::Full::kPass);
-  tasks_.add(seams_.clock.after(kClosePatience).then([this, closing] {
-    patience_ = std::chrono::nanoseconds(0);
+  tasks_.add(seams_.clock.after(kCloseTimeout).then([this, closing] {
+    timeout_ = std::chrono::nanoseconds(0);
     give_up(closing);
     pump();
   }));

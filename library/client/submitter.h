@@ -36,8 +36,8 @@ class Submitter {
   // only then (U9).
   using Shows = std::function<bool(TxId)>;
 
-  // `queue` and `lines` must outlive the submitter. `shows` may be empty.
-  Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& lines,
+  // `queue` and `connections` must outlive the submitter. `shows` may be empty.
+  Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& connections,
             std::chrono::nanoseconds patience, Shows shows = {});
   ~Submitter() noexcept(false) {}
   KJ_DISALLOW_COPY(Submitter);
@@ -80,14 +80,14 @@ class Submitter {
   void on_answers(submit_wire::Answers answers);
   void on_result(Result<Committed> result, bool is_marked);
   void tell_answered();
-  void watch_patience();
+  void watch_timeout();
   void give_up(const Error& why, bool first_is_refused = false);
   std::string what_is_wrong() const;
 
   Seams seams_;
   SubmitQueue& queue_;
-  ReplicaConnections& lines_;
-  std::chrono::nanoseconds patience_;
+  ReplicaConnections& connections_;
+  std::chrono::nanoseconds timeout_;
   const Shows shows_;
 
   std::deque<Answered> answered_;     // their completions are not called yet

@@ -17,13 +17,13 @@ constexpr std::chrono::seconds kWatchIsKept{5};
 
 }  // namespace
 
-WatchSender::WatchSender(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience)
+WatchSender::WatchSender(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience)
     : seams_(seams),
-      lines_(lines),
-      patience_(patience),
+      connections_(connections),
+      timeout_(patience),
       last_number_(
-          lines.take_query_answers(kWatcher, std::bind_front(&WatchSender::on_answers, this))) {
-  lines_.use_for(ReplicaConnections::Purpose::kQuery);
+          connections.take_query_answers(kWatcher, std::bind_front(&WatchSender::on_answers, this))) {
+  connections_.use_for(ReplicaConnections::Purpose::kQuery);
   tasks_.add(follow_lines());
 }
 
@@ -57,7 +57,7 @@ void WatchSender::cancel(const Open& open) {
 
 void WatchSender::send_cancellations() {
   for (const auto& [connection, numbers] : std::exchange(cancelled_, {})) {
-    StreamChannel* const channel = lines_.channel_of(connection);
+    StreamChannel* const channel = connections_.channel_of(connection);
     if (channel == nullptr) continue;
     submit_wire::Queries batch;
     for (const std::uint64_t number : numbers) {
@@ -70,16 +70,16 @@ void WatchSender::send_cancellations() {
 
 Task<void> WatchSender::follow_lines() {
   while (true) {
-    co_await lines_.when_news();
-    const Replicas replicas = lines_.answering();
+    co_await connections_.when_changed();
+    const Replicas replicas = connections_.answering();
     for (const auto& [number, open] : open_) {
       if (open.connection == 0) continue;
       const auto at =
           std::ranges::find(replicas, open.connection, &ReplicaConnections::Leading::connection);
       if (at == replicas.end())
         take_back(number, Error(ErrorCode::kBusy, "the connection has ended, or is silent"));
-      else if (at->standing.reign.value == 0)
-        lines_.use_standbys(kWatcher);
+      else if (at->state.reign.value == 0)
+        connections_.use_standbys(kWatcher);
     }
     unsent_.merge(pausing_);
     send();
@@ -94,7 +94,7 @@ void WatchSender::send() {
   will_send_ = false;
   send_cancellations();
   const std::chrono::nanoseconds now = seams_.clock.now();
-  const Replicas replicas = lines_.answering();
+  const Replicas replicas = connections_.answering();
   std::vector<submit_wire::Queries> batches(replicas.size());
   std::size_t bytes = 0;
   const auto flush = [&] {
@@ -110,7 +110,7 @@ void WatchSender::send() {
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < replicas.size(); ++i)
       if (std::ranges::count(open.tried, replicas[i].connection) == 0 &&
-          (!best || replicas[i].standing.reign > replicas[*best].standing.reign))
+          (!best || replicas[i].state.reign > replicas[*best].state.reign))
         best = i;
     if (!best) {
       homeless.push_back(number);
@@ -118,14 +118,14 @@ void WatchSender::send() {
     }
     open.connection = replicas[*best].connection;
     open.sent_at = now;
-    if (replicas[*best].standing.reign.value == 0) lines_.use_standbys(kWatcher);
+    if (replicas[*best].state.reign.value == 0) connections_.use_standbys(kWatcher);
     // After a failure the leader may be that of a restored journal, which lacks the wanted txid.
-    const bool asks_anew = open.problem && replicas[*best].standing.reign.value != 0;
+    const bool asks_again = open.problem && replicas[*best].state.reign.value != 0;
     const bool repeats = open.wait.question.size() <= submit_wire::kRepeatedBytesMax;
     open.answers_left = repeats ? submit_wire::kAnswersOfRepeatingWatch : 1;
     sent_.emplace_hint(sent_.end(), open.sent_as = ++last_number_, number);
     using Kind = submit_wire::Queries::Kind;
-    batches[*best].all.push_back({open.sent_as, asks_anew ? Latest() : open.wait.wanted,
+    batches[*best].all.push_back({open.sent_as, asks_again ? Latest() : open.wait.wanted,
                                   as_bytes(open.wait.question),
                                   repeats ? Kind::kRepeatingWatch : Kind::kWatch, open.wait.tag});
     batches[*best].all.back().residue = replicas[*best].note_for(as_bytes(open.wait.question));
@@ -138,7 +138,7 @@ void WatchSender::send() {
   // A request that a replica keeps is not late, however long it waits.
   const std::chrono::nanoseconds since =
       pausing_.empty() ? std::chrono::nanoseconds::max() : open_.at(*pausing_.begin()).since;
-  lines_.set_waiting(kWatcher, open_.empty() ? std::nullopt : std::optional(since));
+  connections_.set_waiting(kWatcher, open_.empty() ? std::nullopt : std::optional(since));
 }
 
 void WatchSender::pause(std::uint64_t number) {
@@ -147,7 +147,7 @@ void WatchSender::pause(std::uint64_t number) {
   open.tried.clear();
   pausing_.insert(number);
   if (std::exchange(pause_runs_, true)) return;
-  lines_.try_other_replicas();
+  connections_.try_other_replicas();
   tasks_.add(seams_.clock.after(kWatchPause).then([this] {
     pause_runs_ = false;
     unsent_.merge(pausing_);
@@ -158,14 +158,14 @@ void WatchSender::pause(std::uint64_t number) {
 std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
   constexpr auto kPurpose = ReplicaConnections::Purpose::kQuery;
   // The client keeps to its journal (U8), so no replica will ever answer.
-  if (lines_.answering().empty() && lines_.is_journal_replaced())
+  if (connections_.answering().empty() && connections_.is_journal_replaced())
     return Error(ErrorCode::kRefused,
                  "the replicas have another journal now, as after a restore: open a new client");
   if (open.problem && open.problem->code() == ErrorCode::kNoSpace) return open.problem;
-  if (Error why = lines_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
+  if (Error why = connections_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
     return why;
-  if (seams_.clock.now() < open.since + patience_) return std::nullopt;
-  if (lines_.answering().empty()) return Error(ErrorCode::kBusy, lines_.what_is_wrong(kPurpose));
+  if (seams_.clock.now() < open.since + timeout_) return std::nullopt;
+  if (connections_.answering().empty()) return Error(ErrorCode::kBusy, connections_.what_is_wrong(kPurpose));
   return Error(ErrorCode::kBusy,
                open.problem ? open.problem->text() : "no replica has kept the watch");
 }

@@ -23,8 +23,8 @@ namespace varve {
 
 class WatchSender final : public ChangeSource {
  public:
-  // `lines` outlives it.
-  WatchSender(Seams seams, ReplicaConnections& lines, std::chrono::nanoseconds patience);
+  // `connections` outlives it.
+  WatchSender(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience);
   ~WatchSender() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(WatchSender);
 
@@ -59,8 +59,8 @@ class WatchSender final : public ChangeSource {
   void finish(std::uint64_t number, const Error& why);
 
   Seams seams_;
-  ReplicaConnections& lines_;
-  const std::chrono::nanoseconds patience_;
+  ReplicaConnections& connections_;
+  const std::chrono::nanoseconds timeout_;
   std::map<std::uint64_t, Open> open_;
   // Each message has a new number, because a silent replica may still answer the last one.
   std::map<std::uint64_t, std::uint64_t> sent_;  // from that number to the one in open_

@@ -16,11 +16,11 @@ Result<void> check_tls(const char* option, const TlsFiles& files) {
           option));
 }
 
-Result<void> check_patience(const char* option, std::chrono::milliseconds patience) {
-  constexpr std::chrono::milliseconds kPatienceMax = std::chrono::hours(24);
-  if (patience.count() >= 1 && patience <= kPatienceMax) return ok();
+Result<void> check_timeout(const char* option, std::chrono::milliseconds patience) {
+  constexpr std::chrono::milliseconds kTimeoutMax = std::chrono::hours(24);
+  if (patience.count() >= 1 && patience <= kTimeoutMax) return ok();
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} is {} ms, it must be in 1..{}", option,
-                                                       patience.count(), kPatienceMax.count()));
+                                                       patience.count(), kTimeoutMax.count()));
 }
 
 Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses) {

@@ -14,7 +14,7 @@ namespace varve {
 // All three files are named, or none.
 Result<void> check_tls(const char* option, const TlsFiles& files);
 // 1 ms to 24 h.
-Result<void> check_patience(const char* option, std::chrono::milliseconds patience);
+Result<void> check_timeout(const char* option, std::chrono::milliseconds patience);
 // Each address is host:port.
 Result<void> check_addresses(const char* option, const std::vector<std::string>& addresses);
 

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::chrono::seconds kApiAnswerTimeout{30};
 constexpr std::chrono::seconds kApiAdmissionTimeout{1};
-constexpr std::chrono::seconds kApiAnswerRoomTimeout{10};
-constexpr std::chrono::milliseconds kApiRoomLookInterval{5};
+constexpr std::chrono::seconds kApiAnswerBudgetTimeout{10};
+constexpr std::chrono::milliseconds kApiBudgetPollInterval{5};
 
 bool failed_with(const Result<ApiAnswer>& answer, ErrorCode code) {
   return !answer && answer.error().code() == code;
@@ -27,17 +27,17 @@ ApiAnswer api_answer_of(std::shared_ptr<SharedAnswer> large, bool is_repeat = fa
   return answer;
 }
 
-Result<ApiAnswer> admitted_to(const AnswerRoom& room, std::shared_ptr<SharedAnswer> large,
-                              const AnswerRoom::Share& reserved = nullptr) {
-  if (!room.admit(*large, reserved)) return fail(AnswerRoom::no_room().with_code(kApiNoRoom));
+Result<ApiAnswer> admitted_to(const AnswerBudget& room, std::shared_ptr<SharedAnswer> large,
+                              const AnswerBudget::Share& reserved = nullptr) {
+  if (!room.admit(*large, reserved)) return fail(AnswerBudget::no_room().with_code(kApiNoRoom));
   return api_answer_of(std::move(large));
 }
 
 Result<ApiAnswer> answer_to_write(Result<Committed> result, bool is_repeat,
-                                  const AnswerRoom& room) {
+                                  const AnswerBudget& room) {
   if (!result) return fail(result.error());
   Answer reply{result->txid, std::move(result->reply)};
-  if (!AnswerRoom::is_large(reply)) return ApiAnswer(std::move(reply), is_repeat);
+  if (!AnswerBudget::is_large(reply)) return ApiAnswer(std::move(reply), is_repeat);
   const auto large = std::make_shared<SharedAnswer>(std::move(reply));
   if (room.admit(*large)) return api_answer_of(large, is_repeat);
   return fail(ErrorCode::kOutcomeUnknown,
@@ -98,8 +98,8 @@ QueryCompletion ApiRequests::within_room(ApiRoute route, std::shared_ptr<Claim> 
                                          Done done) const {
   return [room = room_of(route), claim = std::move(claim),
           done = std::move(done)](Result<Answer> answer) {
-    const AnswerRoom::Share reserved = std::move(claim->reserved);
-    if (!answer || !AnswerRoom::is_large(*answer)) return done(std::move(answer));
+    const AnswerBudget::Share reserved = std::move(claim->reserved);
+    if (!answer || !AnswerBudget::is_large(*answer)) return done(std::move(answer));
     claim->wanted_bytes = answer->reply.data.size();
     done(admitted_to(room, std::make_shared<SharedAnswer>(*std::move(answer)), reserved));
   };
@@ -111,8 +111,8 @@ bool ApiRequests::takes_write() {
 }
 
 Task<bool> ApiRequests::wait_for_room() {
-  const SharedTurns::Turn turn = co_await shared_.writers_line.take(*link_);
-  while (!takes_write()) co_await clock_.after(kApiRoomLookInterval);
+  const SharedAsyncMutex::Turn turn = co_await shared_.writers_line.take(*link_);
+  while (!takes_write()) co_await clock_.after(kApiBudgetPollInterval);
   co_return true;
 }
 
@@ -158,10 +158,10 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
                           .is_of_peer = true});
   };
   Result<ApiAnswer> answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);
-  const std::chrono::nanoseconds until = clock_.now() + kApiAnswerRoomTimeout;
+  const std::chrono::nanoseconds until = clock_.now() + kApiAnswerBudgetTimeout;
   while (failed_with(answer, kApiNoRoom) && clock_.now() < until) {
-    kj::Promise<AnswerRoom::Share> late =
-        clock_.after(until - clock_.now()).then([] { return AnswerRoom::Share(); });
+    kj::Promise<AnswerBudget::Share> late =
+        clock_.after(until - clock_.now()).then([] { return AnswerBudget::Share(); });
     claim->reserved = co_await late.exclusiveJoin(reserve_room(claim->wanted_bytes));
     if (claim->reserved == nullptr) break;
     answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);
@@ -169,12 +169,12 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
   co_return answer;
 }
 
-Task<AnswerRoom::Share> ApiRequests::reserve_room(std::size_t bytes) {
-  const std::shared_ptr<const void> place = shared_.room_of_queries.join_line();
-  const SharedTurns::Turn turn = co_await shared_.readers_line.take(*link_);
+Task<AnswerBudget::Share> ApiRequests::reserve_room(std::size_t bytes) {
+  const std::shared_ptr<const void> place = shared_.budget_of_queries.join_line();
+  const SharedAsyncMutex::Turn turn = co_await shared_.readers_line.take(*link_);
   while (true) {
-    if (AnswerRoom::Share reserved = shared_.room_of_queries.reserve(bytes)) co_return reserved;
-    co_await clock_.after(kApiRoomLookInterval);
+    if (AnswerBudget::Share reserved = shared_.budget_of_queries.reserve(bytes)) co_return reserved;
+    co_await clock_.after(kApiBudgetPollInterval);
   }
 }
 
@@ -182,10 +182,10 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::wait_for_change(const ApiRequest& re
   const auto* const at_least = std::get_if<AtLeast>(&request.wanted);
   QueryWatch watch;
   kj::Promise<Result<ApiAnswer>> changed = await(request.wait, ErrorCode::kBusy, [&](Done done) {
-    const auto take = [room = shared_.room_of_queries,
+    const auto take = [room = shared_.budget_of_queries,
                        done = std::move(done)](Result<std::shared_ptr<SharedAnswer>> shared) {
       if (!shared) return done(fail(shared.error()));
-      if (!AnswerRoom::is_large((*shared)->answer)) return done((*shared)->answer);
+      if (!AnswerBudget::is_large((*shared)->answer)) return done((*shared)->answer);
       done(admitted_to(room, *std::move(shared)));
     };
     watch = replica_.watches.start_shared(

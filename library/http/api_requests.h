@@ -35,14 +35,14 @@ class ApiRequests {
   // Of all threads.
   struct Shared {
     const ReplicaEntries replica;
-    const AnswerRoom room_of_queries;
-    const AnswerRoom room_of_writers;
+    const AnswerBudget budget_of_queries;
+    const AnswerBudget room_of_writers;
     const std::chrono::milliseconds query_time_max;
     // That the replica has, also of clients that have left. Its loop counts them down.
     const std::shared_ptr<std::atomic<std::size_t>> writes =
         std::make_shared<std::atomic<std::size_t>>(0);
-    SharedTurns writers_line{};  // of the writes that wait for room
-    SharedTurns readers_line{};  // of the queries whose answers have found no room
+    SharedAsyncMutex writers_line{};  // of the writes that wait for room
+    SharedAsyncMutex readers_line{};  // of the queries whose answers have found no room
   };
 
   // `shared` outlives this object.
@@ -53,8 +53,8 @@ class ApiRequests {
   kj::Promise<Result<ApiAnswer>> run(ApiRoute route, const ApiRequest& request);
 
   // Readers cannot take the memory of writers.
-  const AnswerRoom& room_of(ApiRoute route) const {
-    return route == ApiRoute::kQuery ? shared_.room_of_queries : shared_.room_of_writers;
+  const AnswerBudget& room_of(ApiRoute route) const {
+    return route == ApiRoute::kQuery ? shared_.budget_of_queries : shared_.room_of_writers;
   }
 
  private:
@@ -62,7 +62,7 @@ class ApiRequests {
   using Open = std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<Result<ApiAnswer>>>>;
   // What one run of a query or a call has of its room. The replica's loop owns it during the run.
   struct Claim {
-    AnswerRoom::Share reserved;
+    AnswerBudget::Share reserved;
     std::size_t wanted_bytes = 0;  // of an answer that has not fit
   };
 
@@ -79,7 +79,7 @@ class ApiRequests {
   Task<Result<ApiAnswer>> submit_later(const ApiRequest& request);
   kj::Promise<Result<ApiAnswer>> read(const ApiRequest& request);
   Task<Result<ApiAnswer>> read_now(const ApiRequest& request);
-  Task<AnswerRoom::Share> reserve_room(std::size_t bytes);
+  Task<AnswerBudget::Share> reserve_room(std::size_t bytes);
 
   Shared& shared_;
   const ReplicaEntries replica_ = shared_.replica;

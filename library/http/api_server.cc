@@ -457,8 +457,8 @@ ApiServer::ApiServer(Options options, RealIoThreads& threads, ReplicaEntries rep
     : options_(std::move(options)),
       threads_(threads),
       shared_(new Shared{
-          {replica, AnswerRoom::of_queries(options_.answer_bytes_max),
-           AnswerRoom::of_effects(options_.answer_bytes_max), options_.shared->query_time_max},
+          {replica, AnswerBudget::of_queries(options_.answer_bytes_max),
+           AnswerBudget::of_effects(options_.answer_bytes_max), options_.shared->query_time_max},
           std::vector<Shared::Counts>(threads.count()),
           PeerLogs(options_.log)}) {}
 

@@ -12,14 +12,14 @@ PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, Pee
       clock_(clock),
       logs_(logs),
       user_(roles.check_user == nullptr ? ok() : roles.check_user(*accepted.stream)),
-      rights_(user_ ? roles.of_client(accepted.identity.get())
+      permissions_(user_ ? roles.of_client(accepted.identity.get())
                     : PeerRights{false, false, false, ""}),
-      label_(peer_label(accepted, rights_.name)),
+      label_(peer_label(accepted, permissions_.name)),
       identity_(kj::mv(accepted.identity)) {}
 
 bool PortPeer::keeps_rights() {
-  const PeerRights before = std::exchange(rights_, roles_.of_client(identity()));
-  return rights_.includes(before) && (before.name.empty() || rights_.name == before.name);
+  const PeerRights before = std::exchange(permissions_, roles_.of_client(identity()));
+  return permissions_.includes(before) && (before.name.empty() || permissions_.name == before.name);
 }
 
 void PortPeer::note_refusal(std::string_view why) const {

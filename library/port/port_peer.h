@@ -37,7 +37,7 @@ class PortPeer {
   // An error: the port refuses the peer's user, and must serve nothing. See UserCheck.
   const Result<void>& user() const { return user_; }
   bool has_left() const { return !user_ && user_.error().code() == ErrorCode::kClosed; }
-  const PeerRights& rights() const { return rights_; }
+  const PeerRights& rights() const { return permissions_; }
   const std::string& label() const { return label_; }
 
   // After a change of the roles. False: the connection must end. The program must not see a name
@@ -53,7 +53,7 @@ class PortPeer {
   Clock& clock_;
   PeerLogs& logs_;
   const Result<void> user_;
-  PeerRights rights_;
+  PeerRights permissions_;
   const std::string label_;
   const kj::Own<PeerIdentity> identity_;
 };

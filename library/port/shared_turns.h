@@ -16,7 +16,7 @@
 
 namespace varve {
 
-class SharedTurns {
+class SharedAsyncMutex {
  public:
   using Turn = std::shared_ptr<void>;  // ends when it is dropped
 

@@ -7,7 +7,7 @@ namespace {
 
 // A room has at least this many times `answer_bytes_max`. So each answer fits while half of the
 // room is free.
-constexpr std::size_t kLargestAnswersInRoom = 8;
+constexpr std::size_t kLargestAnswersInBudget = 8;
 
 // An answer may take a quarter of the free bytes, so unread answers leave room for smaller ones.
 bool is_quarter_of_rest(std::size_t bytes, std::size_t taken, std::size_t all) {
@@ -16,18 +16,18 @@ bool is_quarter_of_rest(std::size_t bytes, std::size_t taken, std::size_t all) {
 
 }  // namespace
 
-AnswerRoom AnswerRoom::of_queries(std::size_t answer_bytes_max) {
-  return AnswerRoom(std::max(kBytesOfQueries, kLargestAnswersInRoom * answer_bytes_max));
+AnswerBudget AnswerBudget::of_queries(std::size_t answer_bytes_max) {
+  return AnswerBudget(std::max(kBytesOfQueries, kLargestAnswersInBudget * answer_bytes_max));
 }
 
-AnswerRoom AnswerRoom::of_effects(std::size_t answer_bytes_max) {
-  return AnswerRoom(std::max(kBytesOfEffects, kLargestAnswersInRoom * answer_bytes_max));
+AnswerBudget AnswerBudget::of_effects(std::size_t answer_bytes_max) {
+  return AnswerBudget(std::max(kBytesOfEffects, kLargestAnswersInBudget * answer_bytes_max));
 }
 
-AnswerRoom::Share AnswerRoom::hold(std::size_t bytes, bool has_passed_line) const {
+AnswerBudget::Share AnswerBudget::hold(std::size_t bytes, bool has_passed_line) const {
   counts_->held += bytes;
   if (has_passed_line) counts_->passed += bytes;
-  return {new RoomShare{bytes, has_passed_line}, [counts = counts_](const RoomShare* share) {
+  return {new BudgetShare{bytes, has_passed_line}, [counts = counts_](const BudgetShare* share) {
             counts->held -= share->bytes;
             if (share->has_passed_line) counts->passed -= share->bytes;
             delete share;
@@ -35,11 +35,11 @@ AnswerRoom::Share AnswerRoom::hold(std::size_t bytes, bool has_passed_line) cons
 }
 
 // An empty room takes any size, because `answer_bytes_max` does not bound the reply to a write.
-bool AnswerRoom::fits(std::size_t bytes) const {
+bool AnswerBudget::fits(std::size_t bytes) const {
   return held_bytes() == 0 || is_quarter_of_rest(bytes, held_bytes(), bytes_max_);
 }
 
-bool AnswerRoom::admit(SharedAnswer& large, const Share& reserved) const {
+bool AnswerBudget::admit(SharedAnswer& large, const Share& reserved) const {
   if (large.share != nullptr) return true;
   const std::size_t bytes = large.answer.reply.data.size();
   const std::scoped_lock lock(counts_->admitting);
@@ -58,12 +58,12 @@ bool AnswerRoom::admit(SharedAnswer& large, const Share& reserved) const {
   return true;
 }
 
-std::shared_ptr<const void> AnswerRoom::join_line() const {
+std::shared_ptr<const void> AnswerBudget::join_line() const {
   ++counts_->in_line;
   return {counts_.get(), [counts = counts_](const void*) { --counts->in_line; }};
 }
 
-AnswerRoom::Share AnswerRoom::reserve(std::size_t bytes) const {
+AnswerBudget::Share AnswerBudget::reserve(std::size_t bytes) const {
   const std::scoped_lock lock(counts_->admitting);
   return fits(bytes) ? hold(bytes) : nullptr;
 }

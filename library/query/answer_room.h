@@ -20,8 +20,8 @@
 
 namespace varve {
 
-// Bytes that count in an AnswerRoom while the last pointer to this struct lives.
-struct RoomShare {
+// Bytes that count in an AnswerBudget while the last pointer to this struct lives.
+struct BudgetShare {
   std::size_t bytes = 0;
   bool has_passed_line = false;
 };
@@ -31,15 +31,15 @@ struct SharedAnswer {
 
   const Answer answer;
   std::uint64_t tag = 0;                   // of a watch; see SeenAnswer
-  std::shared_ptr<const RoomShare> share;  // of the AnswerRoom that has admitted it
+  std::shared_ptr<const BudgetShare> share;  // of the AnswerBudget that has admitted it
   std::once_flag encoded;
   std::shared_ptr<const void> response;  // the encoding of the HTTP interface, for all its threads
 };
 using SharedCompletion = std::function<void(Result<std::shared_ptr<SharedAnswer>>)>;
 
-class AnswerRoom {
+class AnswerBudget {
  public:
-  using Share = std::shared_ptr<const RoomShare>;
+  using Share = std::shared_ptr<const BudgetShare>;
 
   // The least size of each room.
   static constexpr std::size_t kBytesOfQueries = 32U << 20;
@@ -48,9 +48,9 @@ class AnswerRoom {
   // Such an answer is always taken, because the number of open requests bounds those.
   static constexpr std::size_t kSmallBytes = 4096;
 
-  explicit AnswerRoom(std::size_t bytes_max) : bytes_max_(bytes_max) {}
-  static AnswerRoom of_queries(std::size_t answer_bytes_max);
-  static AnswerRoom of_effects(std::size_t answer_bytes_max);
+  explicit AnswerBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  static AnswerBudget of_queries(std::size_t answer_bytes_max);
+  static AnswerBudget of_effects(std::size_t answer_bytes_max);
 
   static bool is_large(const Answer& answer) { return answer.reply.data.size() > kSmallBytes; }
   static Error no_room() {

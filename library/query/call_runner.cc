@@ -15,7 +15,7 @@ namespace {
 
 // All workers of a cluster may send their heartbeats at once.
 constexpr std::uint32_t kCallsAtOnce = 16'384;
-constexpr std::chrono::milliseconds kHoldLookInterval{10};
+constexpr std::chrono::milliseconds kLeasePollInterval{10};
 
 QueryLimits limits_of_calls(QueryLimits limits) {
   limits.queries_max = std::max(limits.queries_max, kCallsAtOnce);
@@ -83,7 +83,7 @@ Task<Result<View>> CallRunner::view_in_term(Freshness /*wanted*/) {
   const std::chrono::nanoseconds until = clock_.now() + wanted.within;
   while (term == term_ && hold_ != nullptr && !hold_->holds(clock_.since_boot())) {
     if (clock_.now() >= until) co_return not_called();
-    co_await clock_.after(kHoldLookInterval);
+    co_await clock_.after(kLeasePollInterval);
   }
   kj::Promise<Result<View>> viewing = views_(wanted);
   Result<View> view = co_await kj::mv(viewing);

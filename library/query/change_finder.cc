@@ -203,7 +203,7 @@ Task<void> ChangeFinder::admit(std::uint64_t number, Freshness wanted) {
   const Result<View> view = co_await kj::mv(viewing);
   if (!view) co_return finish(number, fail(ErrorCode::kBusy, view.error().text()));
   admitted_.push_back(number);
-  news_.raise();
+  changed_.raise();
 }
 
 // It ends with the last topic, so a replica without watches keeps no view and no timer for them.
@@ -216,7 +216,7 @@ Task<void> ChangeFinder::run_rounds() {
       co_await round();
     } else if (admitted_.empty() && !is_time_due() &&
                (view_.state() == nullptr || view_.txid() >= state_.applied())) {
-      kj::Promise<void> news = news_.wait().exclusiveJoin(state_.when_applied());
+      kj::Promise<void> news = changed_.wait().exclusiveJoin(state_.when_applied());
       if (time_due_at_) news = news.exclusiveJoin(clock_.after(*time_due_at_ - clock_.now()));
       co_await kj::mv(news);
     } else if (const std::chrono::nanoseconds pause = co_await round(); pause.count() > 0) {
@@ -365,7 +365,7 @@ Task<void> ChangeFinder::check_freshness() {
   while (true) {
     co_await clock_.after(kFreshnessInterval);
     wants_sweep_ = 8 * unused_ >= topics_.size() || question_bytes_ > kWatchedQuestionBytesMax / 2;
-    news_.raise();
+    changed_.raise();
     kj::Promise<Result<View>> viewing = state_.views(Latest{kFreshnessTimeout});
     const Result<View> view = co_await kj::mv(viewing);
     if (!view) fail_all(view.error().with_code(ErrorCode::kBusy));

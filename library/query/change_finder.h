@@ -126,7 +126,7 @@ class ChangeFinder final : public ChangeSource {
   bool has_rounds_ = false;
   bool wants_sweep_ = false;
   bool is_closed_ = false;
-  Signal news_;
+  Signal changed_;
   Signal ran_;
   QueryRunner runner_;
   Tasks tasks_;  // destroyed first

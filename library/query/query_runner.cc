@@ -99,7 +99,7 @@ struct QueryRunner::Work {
 
   Work(View its_view, std::size_t size) : view(std::move(its_view)), items(size) {}
 
-  void answer_all(const Program& program, std::uint64_t bytes_max, const AnswerRoom& uncollected) {
+  void answer_all(const Program& program, std::uint64_t bytes_max, const AnswerBudget& uncollected) {
     ++workers;
     while (uncollected.held_bytes() <= kUncollectedBytesMax) {
       const std::size_t index = next++;
@@ -113,7 +113,7 @@ struct QueryRunner::Work {
         item.reply = fail(ErrorCode::kTooLarge,
                           fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
                                       item.reply->data.size(), bytes_max));
-      if (item.reply && item.reply->data.size() > AnswerRoom::kSmallBytes)
+      if (item.reply && item.reply->data.size() > AnswerBudget::kSmallBytes)
         item.share = uncollected.hold(item.reply->data.size());
       item.ended = true;
     }

@@ -91,7 +91,7 @@ class QueryRunner {
   const Program program_;
   const Views views_;
   const QueryLimits limits_;
-  const AnswerRoom uncollected_{SIZE_MAX};  // it only counts
+  const AnswerBudget uncollected_{SIZE_MAX};  // it only counts
   std::size_t unanswered_ = 0;
   std::size_t jobs_ = 0;  // the number of jobs in working_
   bool closed_ = false;

@@ -20,7 +20,7 @@ class WatchedWorkers final : public Workers {
  public:
   // The clock and the workers must outlive this object. `time_max` is the limit of one job.
   WatchedWorkers(const Clock& clock, Workers& workers, std::chrono::nanoseconds time_max)
-      : workers_(workers), patience_(clock, std::max(time_max, kStuckTimeMin)) {}
+      : workers_(workers), timeout_(clock, std::max(time_max, kStuckTimeMin)) {}
 
   unsigned count() const override { return workers_.count(); }
   kj::Promise<void> run(std::function<void()> work) override {
@@ -34,10 +34,10 @@ class WatchedWorkers final : public Workers {
   // the time counts from one call to the next.
   bool are_stuck() {
     if (std::exchange(has_moved_, false) || jobs_ < count()) {
-      patience_.renew();
+      timeout_.renew();
       are_stuck_ = false;
     }
-    are_stuck_ = are_stuck_ || (jobs_ >= count() && patience_.is_over());
+    are_stuck_ = are_stuck_ || (jobs_ >= count() && timeout_.is_over());
     return are_stuck_;
   }
 
@@ -46,7 +46,7 @@ class WatchedWorkers final : public Workers {
   static constexpr std::chrono::nanoseconds kStuckTimeMin = std::chrono::seconds(3);
 
   Workers& workers_;
-  Patience patience_;
+  Patience timeout_;
   unsigned jobs_ = 0;       // running or queued
   bool has_moved_ = false;  // since the last look
   bool are_stuck_ = false;

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::chrono::nanoseconds kPortProbePause = std::chrono::seconds(2);
 constexpr std::chrono::nanoseconds kPortProbePauseAfterFailure = std::chrono::milliseconds(500);
-constexpr std::chrono::nanoseconds kPortProbePatienceMax = std::chrono::seconds(5);
+constexpr std::chrono::nanoseconds kPortProbeTimeoutMax = std::chrono::seconds(5);
 // A port that so many connections reach between two rounds is overloaded, and not closed. The crowd
 // would only follow the lead to the next replica.
 constexpr std::uint64_t kCrowdArrivals = 64;
@@ -85,9 +85,9 @@ std::vector<wire::ReplicaInfo> PortProbes::targets() const {
 Task<void> PortProbes::probe(wire::ReplicaInfo target) {
   const std::chrono::nanoseconds began = seams_.clock.now();
   const std::chrono::nanoseconds timeout = patience_under(election_.links().lease());
-  kj::Promise<Result<submit_wire::Standing>> greeting = greet_replica(seams_, target.address);
-  Result<submit_wire::Standing> answer =
-      co_await within(seams_.clock, std::min(timeout, kPortProbePatienceMax), kj::mv(greeting),
+  kj::Promise<Result<submit_wire::ReplicaState>> greeting = greet_replica(seams_, target.address);
+  Result<submit_wire::ReplicaState> answer =
+      co_await within(seams_.clock, std::min(timeout, kPortProbeTimeoutMax), kj::mv(greeting),
                       "connecting to " + target.address);
   if (answer && answer->replica != target.id)
     answer = fail(ErrorCode::kIo, target.address + " leads to another replica");

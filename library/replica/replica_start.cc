@@ -31,10 +31,10 @@ namespace {
 constexpr std::chrono::milliseconds kStartPause{100};
 // A command or a dying process gives a directory's lock back within this time. Another server does
 // not, and the start must fail then.
-constexpr std::chrono::seconds kLockPatience{5};
+constexpr std::chrono::seconds kLockTimeout{5};
 // The timeout for asking the nodes whether the journal is empty. A silent node delays the start by
 // this long.
-constexpr std::chrono::seconds kEmptyQuestionPatience{1};
+constexpr std::chrono::seconds kEmptyQuestionTimeout{1};
 
 std::unexpected<Error> bad_option(const std::string& text) {
   return fail(ErrorCode::kInvalidArgument, "option " + text);
@@ -122,7 +122,7 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
 }
 
 Task<void> look_for_member_without_copy(Seams seams, const ReplicaParts& parts) {
-  const QuorumFindings found = co_await survey_quorum(seams, parts.url, kEmptyQuestionPatience);
+  const QuorumFindings found = co_await survey_quorum(seams, parts.url, kEmptyQuestionTimeout);
   const auto lacks_copy = [](const NodeFinding& node) { return node.member && node.has_none; };
   if (found.end.txid.value > 0 && std::ranges::any_of(found.nodes, lacks_copy))
     parts.host.on_member_without_copy();
@@ -201,11 +201,11 @@ StartAttempts::StartAttempts(Seams seams, JournalUrl url, const Options& options
       quorum_patience_(options.quorum_patience),
       format_advice_(format_advice(url_, options)),
       formats_(roles.format_if_empty && kind_of(url_).traits().has_nodes),
-      patience_(formats_ ? std::max(roles.start_patience, quorum_patience_) : roles.start_patience),
+      timeout_(formats_ ? std::max(roles.start_patience, quorum_patience_) : roles.start_patience),
       began_(seams.clock.now()) {}
 
 Task<Result<void>> StartAttempts::prepare() {
-  while (kind_of(url_).traits().has_nodes && patience_.count() > 0) {
+  while (kind_of(url_).traits().has_nodes && timeout_.count() > 0) {
     const Result<void> formatted = co_await see_to_format();
     if (formatted) break;
     if (formatted.error().code() == ErrorCode::kInvalidArgument) co_return formatted;
@@ -225,7 +225,7 @@ Task<Result<void>> StartAttempts::prepare() {
 Task<Result<void>> StartAttempts::see_to_format() {
   const auto used = co_await recall_used_journal(seams_.disk, images_);
   if (!used || *used) co_return ok();
-  const QuorumFindings found = co_await survey_quorum(seams_, url_, kEmptyQuestionPatience);
+  const QuorumFindings found = co_await survey_quorum(seams_, url_, kEmptyQuestionTimeout);
   const auto was_used = [](const NodeFinding& node) {
     return node.state &&
            (node.state->promised.value > 0 || node.state->end() != node.state->start.position);
@@ -266,7 +266,7 @@ bool StartAttempts::may_pass(const Error& error) const {
       return kind_of(url_).traits().far_away;
     // After a wait, the awaited command may still hold the lock, or may not have made each file.
     case ErrorCode::kLocked:
-      return awaits_command_ || seams_.clock.now() - began_ < kLockPatience;
+      return awaits_command_ || seams_.clock.now() - began_ < kLockTimeout;
     case ErrorCode::kNotFound:
       return awaits_command_;
     default:
@@ -280,7 +280,7 @@ Task<Result<void>> StartAttempts::pause_after(Error why) {
 }
 
 Task<Result<void>> StartAttempts::pause(Error why) {
-  if (std::chrono::floor<std::chrono::milliseconds>(seams_.clock.now() - began_) >= patience_)
+  if (std::chrono::floor<std::chrono::milliseconds>(seams_.clock.now() - began_) >= timeout_)
     co_return fail(std::move(why));
   if (why.code() != ErrorCode::kLocked) awaits_command_ = true;
   if (std::exchange(said_, why.text()) != why.text())

@@ -50,7 +50,7 @@ class StartAttempts {
   const std::chrono::milliseconds quorum_patience_;
   const std::string format_advice_;
   const bool formats_;
-  const std::chrono::milliseconds patience_;
+  const std::chrono::milliseconds timeout_;
   const std::chrono::nanoseconds began_;
   std::string said_;
   bool awaits_command_ = false;  // an attempt has found the journal missing or unfinished

@@ -42,7 +42,7 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                 [this] { return core_.applied(); }, [this] { return core_.when_applied(); },
                 [this] { return core_.is_loading(); }},
                options_.queries),
-      ground_{.standing = [this] { return standing(); },
+      context_{.state = [this] { return state(); },
               .remembered =
                   [this](const SubmissionId& id, RequestDigest digest) {
                     return core_.clients().answer_unlogged(id, digest);
@@ -52,10 +52,10 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
               .machine = machine,
               .named_replicas = options_.replicas,
               .passes_calls = options_.forward},
-      core_(seams, std::move(opener), std::move(config), machine, ground_.queue, published,
+      core_(seams, std::move(opener), std::move(config), machine, context_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
-  core_.set_call_load([this] { return own_load() += ground_.standbys.read(seams_.clock.now()); },
+  core_.set_call_load([this] { return own_load() += context_.standbys.read(seams_.clock.now()); },
                       [this] { return wait_causes_.recent(seams_.clock.now()); });
   election_.look_for_hang_with([this] { return stuck_threads(); });
 }
@@ -88,10 +88,10 @@ CallLoad ServingReplica::own_load() {
   add("calls wait for a free thread, or for the state", to_run);
   add("calls wait to be passed on to the leader", to_pass);
   add("a running call waits for a write or a read",
-      calls_.waits_within(ground_.queue, core_.applied()));
-  if (lines_.get() != nullptr)
+      calls_.waits_within(context_.queue, core_.applied()));
+  if (connections_.get() != nullptr)
     add("its own writes wait for the leader",
-        {now - lines_->waits_since(ReplicaConnections::Waiter::kSubmitter).value_or(now)});
+        {now - connections_->waits_since(ReplicaConnections::Waiter::kSubmitter).value_or(now)});
   if (service_.get() != nullptr)
     add("connections or writes wait at its port for clients, or its process stands still",
         service_->load());
@@ -112,8 +112,8 @@ Task<void> ServingReplica::report_load() {
     load.turned_away -= told;
     const bool has_callers = now < has_callers_until_ || load.turned_away > 0 ||
                              load.oldest_age >= submit_wire::kReportInterval;
-    const std::optional<ReplicaConnections::Leading> leader = lines_->leader();
-    lines_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
+    const std::optional<ReplicaConnections::Leading> leader = connections_->leader();
+    connections_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
                         has_callers ? std::optional(now) : std::nullopt);
     if (!leader || leader->channel.unsent_bytes() > 0) continue;
     told += load.turned_away;
@@ -155,7 +155,7 @@ Task<Result<void>> ServingReplica::start() {
   if (options_.http != nullptr) {
     options_.http->query_time_max = options_.queries.time_max;
     tasks_.add(keep_http_informed(*options_.http, seams_.clock, core_, election_, [this] {
-      return lines_.get() != nullptr && lines_->knowledge().hears_leader;
+      return connections_.get() != nullptr && connections_->knowledge().hears_leader;
     }));
   }
   co_return ok();
@@ -165,14 +165,14 @@ void ServingReplica::listen(kj::Own<Listener> listener) {
   journal_ = core_.namespace_id();
   DescriptorPool* const pool = options_.http == nullptr ? nullptr : &options_.http->descriptors;
   IoThreads& threads = options_.io == nullptr ? loop_alone_ : *options_.io;
-  service_ = kj::heap<SubmitService>(seams_, threads, kj::mv(listener), ground_, roles_,
+  service_ = kj::heap<SubmitService>(seams_, threads, kj::mv(listener), context_, roles_,
                                      options_.connections_max, pool);
   election_.count_clients_with([this] { return service_->open_connections(); });
   if (options_.forward) begin_forwarding();
   if (!elects_) return;
   tasks_.add(follow_list());
-  ports_.emplace(seams_, election_, core_, lines_.get(),
-                 [this] { return ground_.greeted + service_->refused(); });
+  ports_.emplace(seams_, election_, core_, connections_.get(),
+                 [this] { return context_.greeted + service_->refused(); });
 }
 
 SubmitQueue& ServingReplica::choose_leader_queue() {
@@ -182,7 +182,7 @@ SubmitQueue& ServingReplica::choose_leader_queue() {
                             [this] { wakes_.add(kj::evalLater([this] { core_.pump(); })); });
 }
 
-submit_wire::Standing ServingReplica::standing() {
+submit_wire::ReplicaState ServingReplica::state() {
   const std::uint64_t bytes_max = options_.queue.transaction_bytes_max;
   return {.journal = journal_,
           .replica = election_.id(),
@@ -199,12 +199,12 @@ void ServingReplica::announce() {
 // Even while this replica leads, its own transactions go through the submitter, on an in-memory
 // connection. So the submitter can send them to the next leader when the term ends.
 void ServingReplica::begin_forwarding() {
-  lines_ = kj::heap<ReplicaConnections>(seams_, journal_);
-  submitter_ = kj::heap<Submitter>(seams_, users_queue_, *lines_, options_.patience,
+  connections_ = kj::heap<ReplicaConnections>(seams_, journal_);
+  submitter_ = kj::heap<Submitter>(seams_, users_queue_, *connections_, options_.patience,
                                    [this](TxId txid) { return core_.shows(txid); });
-  caller_ = kj::heap<Querier>(seams_, *lines_, options_.patience, true);
-  lines_->add_self([this] { return service_->connect_here(); });
-  for (const std::string& address : options_.replicas) lines_->add(address);
+  caller_ = kj::heap<Querier>(seams_, *connections_, options_.patience, true);
+  connections_->add_self([this] { return service_->connect_here(); });
+  for (const std::string& address : options_.replicas) connections_->add(address);
   tasks_.add(follow_state());
   if (detail::MachineHooks::of(machine_).timers != nullptr) tasks_.add(report_load());
 }
@@ -214,11 +214,11 @@ Task<void> ServingReplica::follow_list() {
     submit_wire::Directory directory{listing_of(election_.replicas()), election_.links().nodes()};
     directory.election_timeout_ms =
         static_cast<std::uint32_t>(election_.links().lease() / std::chrono::milliseconds(1));
-    if (directory != ground_.directory) {
-      ground_.directory = std::move(directory);
+    if (directory != context_.directory) {
+      context_.directory = std::move(directory);
       announce();
     }
-    co_await election_.links().when_news();
+    co_await election_.links().when_changed();
   }
 }
 
@@ -287,7 +287,7 @@ void ServingReplica::pass_calls_of_clients_on(std::vector<Query>& calls) {
   const auto of_clients = std::ranges::stable_partition(calls, std::not_fn(&Query::is_of_client));
   if (of_clients.empty()) return;
   has_callers_until_ = seams_.clock.now() + kCallersStayFor;
-  if (!lines_->leader()) {
+  if (!connections_->leader()) {
     ++calls_not_passed_;
     return seek_leader();
   }
@@ -300,10 +300,10 @@ void ServingReplica::pass_calls_of_clients_on(std::vector<Query>& calls) {
 // The search ends by itself, because only a program with timers runs report_load().
 void ServingReplica::seek_leader() {
   constexpr auto kSeeker = ReplicaConnections::Waiter::kLeaderSeeker;
-  if (lines_->waits_since(kSeeker)) return;
-  lines_->set_waiting(kSeeker, seams_.clock.now());
+  if (connections_->waits_since(kSeeker)) return;
+  connections_->set_waiting(kSeeker, seams_.clock.now());
   tasks_.add(seams_.clock.after(kCallersStayFor).then([this] {
-    lines_->set_waiting(kSeeker, std::nullopt);
+    connections_->set_waiting(kSeeker, std::nullopt);
   }));
 }
 

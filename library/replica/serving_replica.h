@@ -81,7 +81,7 @@ class ServingReplica final : public QueryTaker {
 
   // Submissions to this queue are never forwarded. Reign::submit() uses the queue, and passes the
   // epoch of its term.
-  SubmitQueue& leader_queue() { return ground_.queue; }
+  SubmitQueue& leader_queue() { return context_.queue; }
 
   void query(std::vector<Query> queries) override;
   const QueryLimits& query_limits() const override { return queries_.limits(); }
@@ -104,7 +104,7 @@ class ServingReplica final : public QueryTaker {
  private:
   RoleEvents with_own_events(RoleEvents events);
   SubmitQueue& choose_leader_queue();
-  submit_wire::Standing standing();
+  submit_wire::ReplicaState state();
   std::optional<Error> stuck_threads();
   void announce();
   void begin_forwarding();
@@ -131,7 +131,7 @@ class ServingReplica final : public QueryTaker {
   QueryRunner queries_;
   CallRunner calls_;
   ChangeFinder changes_;
-  SubmitContext ground_;
+  SubmitContext context_;
   Uuid journal_;
   RequestCounts counts_;
   std::optional<std::chrono::nanoseconds> has_callers_until_;
@@ -143,7 +143,7 @@ class ServingReplica final : public QueryTaker {
   bool elects_ = false;
   IoThreads loop_alone_{seams_};
   kj::Own<SubmitService> service_;
-  kj::Own<ReplicaConnections> lines_;
+  kj::Own<ReplicaConnections> connections_;
   kj::Own<Submitter> submitter_;
   kj::Own<Querier> caller_;
   std::optional<PortProbes> ports_;

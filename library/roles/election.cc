@@ -106,7 +106,7 @@ void Election::begin_reports(const OpenedJournal& journal) {
 // A standby may need an image, also where the program elects (R171).
 Task<void> Election::pass_reports_on() {
   while (true) {
-    co_await reports_->when_news();
+    co_await reports_->when_changed();
     if (core_.reign()) core_.hear_as_leader(reports_->replicas());
   }
 }
@@ -401,7 +401,7 @@ Task<void> Election::run() {
   nanoseconds pause = kLookInterval;
   while (true) {
     kj::Promise<void> stopped = core_.teller().when_stopped().then([this] { links_->tell(); });
-    co_await links_->when_news()
+    co_await links_->when_changed()
         .exclusiveJoin(at_tick_within(seams_.clock, std::exchange(pause, kLookInterval)))
         .exclusiveJoin(kj::mv(stopped));
     look();
@@ -477,7 +477,7 @@ Task<Result<wire::ReplicaInfo>> Election::await_successor(std::string name) {
     Result<wire::ReplicaInfo> next = successor(name, applied);
     if (next || next.error().code() != ErrorCode::kBusy || seams_.clock.now() >= until)
       co_return next;
-    co_await links_->when_news().exclusiveJoin(seams_.clock.after(kLookInterval));
+    co_await links_->when_changed().exclusiveJoin(seams_.clock.after(kLookInterval));
   }
 }
 
@@ -507,7 +507,7 @@ Task<Result<void>> Election::transfer_to(std::string name, Caller caller) {
       co_return fail(ErrorCode::kBusy,
                      fmt::format("transfer: {} was faster than {}, and leads", leads->name, name));
     }
-    co_await links_->when_news().exclusiveJoin(seams_.clock.after(kLookInterval));
+    co_await links_->when_changed().exclusiveJoin(seams_.clock.after(kLookInterval));
   }
   co_return fail(ErrorCode::kBusy,
                  fmt::format("transfer: {} does not lead after {} s", name,

@@ -32,7 +32,7 @@ struct ElectionOptions {
   bool listens = false;        // for submissions, at `address`
   bool logs_failovers = true;  // false: the node in this process does
   // Makes the links of Election::begin_reports(). Empty: no command reaches this replica there.
-  std::function<kj::Own<ReplicaLinks>(const Journal&, ElectionVoice&)> report{};
+  std::function<kj::Own<ReplicaLinks>(const Journal&, ElectionCallbacks&)> report{};
   // The journal has no elections and no other replica. So this replica leads again after each term
   // that has failed (protocol R173).
   bool leads_alone = false;
@@ -45,7 +45,7 @@ struct PortFindings {
   bool is_own_closed = false;
 };
 
-class Election final : private ElectionVoice {
+class Election final : private ElectionCallbacks {
  public:
   // The core outlives it.
   Election(Seams seams, ReplicaCore& core, ElectionOptions options);
@@ -97,7 +97,7 @@ class Election final : private ElectionVoice {
   Task<Result<void>> transfer_to(std::string name, Caller caller = Caller::kOther);
 
  private:
-  // ElectionVoice
+  // ElectionCallbacks
   wire::ReplicaInfo self() const override;
   Task<wire::Answer> transfer(std::string to) override;
   Task<wire::Answer> obey(wire::ReplicaOrder order) override;

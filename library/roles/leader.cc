@@ -28,7 +28,7 @@ constexpr std::chrono::milliseconds kRescuePoll{10};
 Task<Result<kj::Own<JournalWriter>>> claim_whole_log(Journal& journal, LiveState& state,
                                                      WriterClaim claim, ReportedCommits reported) {
   // A candidacy on nodes makes the check with its promises, which costs no round trip.
-  const bool is_on_nodes = claim.aids != nullptr;
+  const bool is_on_nodes = claim.probes != nullptr;
   if (!is_on_nodes && reported.txid() > state.applied()) {
     CO_ASSIGN_OR_RETURN(const LogPosition end, co_await journal.newest_end());
     CO_TRY(reported.check_against(end.txid));

@@ -15,10 +15,10 @@ using std::chrono::nanoseconds;
 constexpr nanoseconds kReportLook = std::chrono::milliseconds(2);
 constexpr nanoseconds kPollMin = std::chrono::milliseconds(500);
 // For the standbys to apply the end of the log, and for the journal to open.
-constexpr nanoseconds kHeirPatience = std::chrono::seconds(2);
+constexpr nanoseconds kSuccessorTimeout = std::chrono::seconds(2);
 
 // Whether the service can continue without this replica. Without other builds it needs no image.
-bool has_heir(const std::vector<wire::ReplicaInfo>& others, const LiveState& state) {
+bool has_successor(const std::vector<wire::ReplicaInfo>& others, const LiveState& state) {
   const std::uint64_t build = state.program().build();
   const auto can_lead = [&](const wire::ReplicaInfo& other) {
     return other.role == wire::ReplicaRole::kActive || other.applied >= state.changed_at() ||
@@ -78,18 +78,18 @@ Task<bool> has_anybody_applied(Clock& clock, const LeaderOwner& owner, std::uint
 
 Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOwner& owner,
                          LiveState& state, std::function<Task<Result<OpenedJournal>>()> open) {
-  const std::function<bool()> is_passed_on = [&] { return has_heir(owner.others(), state); };
+  const std::function<bool()> is_passed_on = [&] { return has_successor(owner.others(), state); };
   const std::function<bool()> is_decided = [&] {
     const auto needs_image = [](const wire::ReplicaInfo& one) { return one.program.needs_image; };
     return is_passed_on() || std::ranges::any_of(owner.others(), needs_image);
   };
-  co_await wait_for_reports(seams.clock, kHeirPatience, is_decided);
+  co_await wait_for_reports(seams.clock, kSuccessorTimeout, is_decided);
   if (is_passed_on()) co_return;
 
   const nanoseconds began = seams.clock.now();
   kj::Promise<Result<OpenedJournal>> opening = open();
   Result<OpenedJournal> opened =
-      co_await opening.exclusiveJoin(seams.clock.after(kHeirPatience).then([] {
+      co_await opening.exclusiveJoin(seams.clock.after(kSuccessorTimeout).then([] {
         return Result<OpenedJournal>(fail(ErrorCode::kIo, "the journal does not answer"));
       }));
   // The other builds may be unable to continue without this image, so SIGTERM waits for it.
@@ -97,7 +97,7 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
   const auto counted = kj::defer([count = state.last_images()] { --*count; });
   Result<void> delivered = opened ? ok() : Result<void>(fail(opened.error()));
   if (opened) {
-    if (opened->heed) opened->heed([&owner] { return owner.others(); });
+    if (opened->set_others) opened->set_others([&owner] { return owner.others(); });
     delivered = co_await save_and_deliver(config, state, *opened);
     (void)co_await opened->journal->close();
   }
@@ -106,7 +106,7 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
         LogLevel::kWarning,
         delivered.error().within("making a last image for the replicas of other builds").text());
   // The only holder may be the node in this process, so it stays until the image is fetched.
-  co_await wait_for_reports(seams.clock, kHeirPatience + (seams.clock.now() - began), is_passed_on);
+  co_await wait_for_reports(seams.clock, kSuccessorTimeout + (seams.clock.now() - began), is_passed_on);
 }
 
 }  // namespace varve

@@ -19,7 +19,7 @@ namespace {
 constexpr std::chrono::milliseconds kUpgradeLookInterval{100};
 // How long to wait for the first reports of the other replicas. A replica that is told to lead
 // right at its start has received none yet.
-constexpr std::chrono::seconds kFirstNewsPatience{5};
+constexpr std::chrono::seconds kFirstReportTimeout{5};
 
 }  // namespace
 
@@ -83,7 +83,7 @@ Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
 }
 
 Task<void> ProgramUpgrade::hear_of_the_others() {
-  const std::chrono::nanoseconds until = seams_.clock.now() + kFirstNewsPatience;
+  const std::chrono::nanoseconds until = seams_.clock.now() + kFirstReportTimeout;
   while (!replicas_() && seams_.clock.now() < until)
     co_await seams_.clock.after(kUpgradeLookInterval / 10);
 }

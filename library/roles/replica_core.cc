@@ -111,9 +111,9 @@ void ReplicaCore::compare_with(const std::vector<wire::ReplicaInfo>& others) {
   views_.review();
   if (is_doubted && leader_.get() == nullptr) anew_ = run_eagerly(follow_anew());
   // A state that stays wrong is not made anew, so its leader gives way only to a fit standby.
-  const bool has_heir =
+  const bool has_successor =
       std::ranges::count(others, wire::ReplicaRole::kStandby, &wire::ReplicaInfo::role) > 0;
-  if (leader_.get() != nullptr && (is_doubted || (checks_.contradiction() && has_heir)))
+  if (leader_.get() != nullptr && (is_doubted || (checks_.contradiction() && has_successor)))
     leader_->end(problem()->why.within("another replica must lead"));
 }
 
@@ -258,8 +258,8 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     rescue_->hear(stood.error());
     // Each candidacy interrupts the standby, which may thus never get to its own audit (R124).
     const ErrorCode code = stood.error().code();
-    const bool has_rival = code == ErrorCode::kBusy || code == ErrorCode::kFenced;
-    if (!has_rival && !closed_) co_await rescue_->audit_nodes();
+    const bool has_other_candidate = code == ErrorCode::kBusy || code == ErrorCode::kFenced;
+    if (!has_other_candidate && !closed_) co_await rescue_->audit_nodes();
     co_await rescue_->save();
     follow();
     co_return fail(stood.error().within("becoming the active replica"));
@@ -286,7 +286,7 @@ Task<Result<void>> ReplicaCore::until_given_up() {
 
 Task<Result<void>> ReplicaCore::stand(bool force) {
   CO_TRY(co_await standby_.prepare());
-  if (links_ != nullptr) co_await links_->hear_anew();
+  if (links_ != nullptr) co_await links_->refresh();
   // The replica may have closed, or apply() may have thrown meanwhile. Then it fences nobody.
   if (auto why = unfit()) co_return fail(*why);
   // The state is current, so the leader loads nothing, and applies only the tail of the log (R38).

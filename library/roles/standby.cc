@@ -143,7 +143,7 @@ Task<Result<void>> Standby::prepare() {
     if (rescue_.loss() && opened_.audit_nodes)
       CO_TRY(co_await opened_.audit_nodes(opened_.journal->configuration()));
     if (!rescue_.loss()) rescue_.note(*opened_.journal);
-    if (opened_.heed) opened_.heed([this] { return owner_.others(); });
+    if (opened_.set_others) opened_.set_others([this] { return owner_.others(); });
   }
   if (config_.is_engine) co_return ok();  // its leader loads the state
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());

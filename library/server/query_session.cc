@@ -75,7 +75,7 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
       continue;
     }
     const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
-    const AnswerRoom& room = is_call ? runner_.room_of_calls : runner_.room_of_queries;
+    const AnswerBudget& room = is_call ? runner_.budget_of_calls : runner_.budget_of_queries;
     ++unanswered_;
     thread_.ask({.question = std::string(as_text(query.question)),
                  .wanted = wanted,
@@ -106,12 +106,12 @@ Result<void> QuerySession::check_residue(const submit_wire::Queries::One& query)
 }
 
 // The completion runs on the loop.
-QueryCompletion QuerySession::completion_of(std::uint64_t number, const AnswerRoom& room) {
+QueryCompletion QuerySession::completion_of(std::uint64_t number, const AnswerBudget& room) {
   return [self = weak_from_this(), link = thread_.link, number, &room](Result<Answer> answer) {
     std::shared_ptr<SharedAnswer> large;
-    if (answer && AnswerRoom::is_large(*answer)) {
+    if (answer && AnswerBudget::is_large(*answer)) {
       large = std::make_shared<SharedAnswer>(std::exchange(*answer, {}));
-      if (!room.admit(*large)) answer = fail(AnswerRoom::no_room());
+      if (!room.admit(*large)) answer = fail(AnswerBudget::no_room());
       if (!answer) large = nullptr;
     }
     link->to_thread([self, number, answer = std::move(answer), large = std::move(large)]() mutable {
@@ -141,9 +141,9 @@ void QuerySession::wait_for_change(std::uint64_t number) {
   Watched& watched = found->second;
   watched.request = std::make_shared<ChangeRequest>();
   auto done = [self = weak_from_this(), link = thread_.link, number, request = watched.request,
-               &room = runner_.room_of_queries](Result<std::shared_ptr<SharedAnswer>> shared) {
-    if (shared && AnswerRoom::is_large((*shared)->answer) && !room.admit(**shared))
-      shared = fail(AnswerRoom::no_room());
+               &room = runner_.budget_of_queries](Result<std::shared_ptr<SharedAnswer>> shared) {
+    if (shared && AnswerBudget::is_large((*shared)->answer) && !room.admit(**shared))
+      shared = fail(AnswerBudget::no_room());
     link->to_thread([self, number, request, shared = std::move(shared)] {
       const auto session = self.lock();
       if (session == nullptr) return;
@@ -189,7 +189,7 @@ void QuerySession::on_change(std::uint64_t number,
         wait_for_change(number);
       }));
   }
-  if (shared && AnswerRoom::is_large((*shared)->answer))
+  if (shared && AnswerBudget::is_large((*shared)->answer))
     return add_large_answer(number, *shared, is_last);
   add_answer(number, shared.transform([](const auto& one) { return one->answer; }), is_last);
 }

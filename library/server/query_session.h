@@ -60,7 +60,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
 
   void run(const submit_wire::Queries& queries, bool is_of_replica);
   Result<void> check_residue(const submit_wire::Queries::One& query);
-  QueryCompletion completion_of(std::uint64_t number, const AnswerRoom& room);
+  QueryCompletion completion_of(std::uint64_t number, const AnswerBudget& room);
   void on_answer(std::uint64_t number, Result<Answer> answer, std::shared_ptr<SharedAnswer> large);
   void watch(const submit_wire::Queries::One& request, std::optional<Freshness> wanted);
   void wait_for_change(std::uint64_t number);

@@ -12,20 +12,20 @@ constexpr std::chrono::milliseconds kFullBatchTimeMin{1};
 
 }  // namespace
 
-void SessionThread::hear(const submit_wire::Standing& standing, submit_wire::Directory directory) {
-  standing_ = standing;
+void SessionThread::hear(const submit_wire::ReplicaState& state, submit_wire::Directory directory) {
+  state_ = state;
   directory_ = std::move(directory);
-  news_.raise();
+  changed_.raise();
 }
 
 kj::Promise<void> SessionThread::refresh() {
   kj::Promise<void> refreshed = refreshed_.wait();
-  if (std::exchange(asks_for_standing_, true)) return refreshed;
+  if (std::exchange(asks_for_state_, true)) return refreshed;
   link->to_loop([this, life = std::weak_ptr(life_), &shared = shared, &link = *link] {
-    link.to_thread([this, life, standing = shared.standing()] {
+    link.to_thread([this, life, state = shared.state()] {
       if (life.expired()) return;
-      standing_ = standing;
-      asks_for_standing_ = false;
+      state_ = state;
+      asks_for_state_ = false;
       refreshed_.raise();
     });
   });

@@ -35,14 +35,14 @@ class SessionThread {
   KJ_DISALLOW_COPY(SessionThread);
 
   // The role or the directory has changed.
-  void hear(const submit_wire::Standing& standing, submit_wire::Directory directory);
-  // Resolves when the loop has told its Standing anew. So a replica whose loop hangs sends no
+  void hear(const submit_wire::ReplicaState& state, submit_wire::Directory directory);
+  // Resolves when the loop has told its ReplicaState anew. So a replica whose loop hangs sends no
   // heartbeat (U21).
   kj::Promise<void> refresh();
   // It may be outdated. The queue has the last word on the term (U3).
-  const submit_wire::Standing& standing() const { return standing_; }
+  const submit_wire::ReplicaState& state() const { return state_; }
   const submit_wire::Directory& directory() const { return directory_; }
-  kj::Promise<void> when_news() { return news_.wait(); }
+  kj::Promise<void> when_changed() { return changed_.wait(); }
 
   // The queries of one turn go to the loop together, and so they share a view and a worker.
   void ask(Query query);
@@ -62,10 +62,10 @@ class SessionThread {
   void pass_queries_on();
   void wake_for_writes();
 
-  submit_wire::Standing standing_;
+  submit_wire::ReplicaState state_;
   submit_wire::Directory directory_;
-  Signal news_;
-  bool asks_for_standing_ = false;
+  Signal changed_;
+  bool asks_for_state_ = false;
   Signal refreshed_;
   std::vector<Query> queries_;
   std::size_t writes_ = 0;  // for which the loop was not woken yet

@@ -73,15 +73,15 @@ class QueryTaker {
   // --- Any thread's ---
   virtual const QueryLimits& query_limits() const = 0;
   // For all connections of the port. Readers cannot take the memory of callers.
-  const AnswerRoom room_of_queries;
-  const AnswerRoom room_of_calls;
+  const AnswerBudget budget_of_queries;
+  const AnswerBudget budget_of_calls;
   // The most requests of watches that one connection has had at a time (W6).
   std::atomic<std::size_t> watches_of_connection_max = 0;
 
  protected:
   explicit QueryTaker(std::uint64_t answer_bytes_max = QueryLimits().answer_bytes_max)
-      : room_of_queries(AnswerRoom::of_queries(answer_bytes_max)),
-        room_of_calls(AnswerRoom::of_effects(answer_bytes_max)) {}
+      : budget_of_queries(AnswerBudget::of_queries(answer_bytes_max)),
+        budget_of_calls(AnswerBudget::of_effects(answer_bytes_max)) {}
   ~QueryTaker() = default;
 };
 
@@ -133,7 +133,7 @@ class Submitters {
 
 struct SubmitContext {
   // --- The loop's ---
-  std::function<submit_wire::Standing()> standing;
+  std::function<submit_wire::ReplicaState()> state;
   // As ClientTable::answer(). Precondition: the replica leads.
   std::function<std::optional<Result<Committed>>(const SubmissionId&, RequestDigest)> remembered;
   submit_wire::Directory directory{};
@@ -145,8 +145,8 @@ struct SubmitContext {
   const std::vector<std::string> named_replicas{};  // beside those of the directory
   const bool passes_calls = false;
   Submitters submitters{};
-  SharedTurns large{};       // one transaction at a time comes in pieces
-  SharedTurns full_queue{};  // one session at a time polls the full queue for room
+  SharedAsyncMutex large{};       // one transaction at a time comes in pieces
+  SharedAsyncMutex full_queue{};  // one session at a time polls the full queue for room
   StandbyLoads standbys{};
   std::atomic<std::uint32_t> greeted = 0;  // the number of sessions so far
   // A thread's sockets are all busy, and its next batch is due at this time.

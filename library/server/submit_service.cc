@@ -14,7 +14,7 @@ namespace varve {
 namespace {
 
 constexpr std::size_t kRefusalsAtOnceMax = 64;
-constexpr std::chrono::seconds kRefusalPatience{1};
+constexpr std::chrono::seconds kRefusalTimeout{1};
 
 }  // namespace
 
@@ -22,7 +22,7 @@ class SubmitService::OnThread final : public IoPort::Part {
  public:
   OnThread(SubmitService& all, const std::shared_ptr<IoLink>& link, PeerRoles roles)
       : all_(all),
-        thread_(all.ground_, link, all.oldest_waits_.at(link->thread())),
+        thread_(all.context_, link, all.oldest_waits_.at(link->thread())),
         roles_(std::move(roles)) {
     if (link->thread() == IoThreads::kLoop) all_.on_loop_ = this;
   }
@@ -55,10 +55,10 @@ class SubmitService::OnThread final : public IoPort::Part {
 };
 
 SubmitService::SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> listener,
-                             SubmitContext& ground, const PeerRoles& roles,
+                             SubmitContext& context, const PeerRoles& roles,
                              unsigned connections_max, DescriptorPool* pool)
     : seams_(seams),
-      ground_(ground),
+      context_(context),
       limits_(seams.clock, connections_max, pool, 0),
       oldest_waits_(threads.count()) {
   limits_.spread_over(threads);
@@ -70,7 +70,7 @@ SubmitService::SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> 
       threads, kj::mv(listener),
       IoPort::Options{.make_part = make_part,
                       .load = load_,
-                      .measures_load = detail::MachineHooks::of(ground.machine).timers != nullptr,
+                      .measures_load = detail::MachineHooks::of(context.machine).timers != nullptr,
                       .failed_handshakes = &refused_,
                       .on_failed_accept = [this](const std::string& why) {
                         warn("accepting a submitter: " + why);
@@ -79,8 +79,8 @@ SubmitService::SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> 
 }
 
 void SubmitService::announce() {
-  port_->tell_all<OnThread>([standing = ground_.standing(), directory = ground_.directory](
-                                OnThread& part) { part.thread().hear(standing, directory); });
+  port_->tell_all<OnThread>([state = context_.state(), directory = context_.directory](
+                                OnThread& part) { part.thread().hear(state, directory); });
 }
 
 Task<void> SubmitService::set_roles(const PeerRoles& roles) {
@@ -98,7 +98,7 @@ CallLoad SubmitService::load() const {
   const std::chrono::nanoseconds now = seams_.clock.now();
   std::chrono::nanoseconds since = now;
   for (const auto& of_thread : oldest_waits_) since = std::min(since, of_thread.load());
-  return load_.read(now) += {now - since, ground_.turned_away};
+  return load_.read(now) += {now - since, context_.turned_away};
 }
 
 void SubmitService::OnThread::serve(Accepted accepted) {
@@ -158,10 +158,10 @@ Task<void> SubmitService::OnThread::refuse(kj::Own<kj::AsyncIoStream> stream, Er
   KJ_DEFER(--all_.refusing_);
   StreamChannel channel(kj::mv(stream), "a submitter", submit_wire::kToReplica);
   kj::Promise<Result<StreamMessage>> greeting = channel.receive();
-  co_await greeting.ignoreResult().exclusiveJoin(thread_.clock.after(kRefusalPatience));
+  co_await greeting.ignoreResult().exclusiveJoin(thread_.clock.after(kRefusalTimeout));
   const submit_wire::Message refusal = submit_wire::Refusal{std::move(why)};
   submit_wire::send(channel, refusal);
-  co_await channel.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kRefusalPatience));
+  co_await channel.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kRefusalTimeout));
 }
 
 Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream,

@@ -29,8 +29,8 @@ namespace varve {
 
 class SubmitService {
  public:
-  // `threads`, `ground` and `pool` must outlive the service. `listener` is from threads.listen().
-  SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> listener, SubmitContext& ground,
+  // `threads`, `context` and `pool` must outlive the service. `listener` is from threads.listen().
+  SubmitService(Seams seams, IoThreads& threads, kj::Own<Listener> listener, SubmitContext& context,
                 const PeerRoles& roles, unsigned connections_max, DescriptorPool* pool = nullptr);
   ~SubmitService() noexcept(false) {}
   KJ_DISALLOW_COPY(SubmitService);
@@ -58,7 +58,7 @@ class SubmitService {
   void warn(const std::string& line);
 
   Seams seams_;
-  SubmitContext& ground_;
+  SubmitContext& context_;
   OnThread* on_loop_ = nullptr;  // null after stop()
 
   // All threads use these.

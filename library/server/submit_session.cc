@@ -23,10 +23,10 @@ namespace {
 
 // The timeout for the greeting, and for a submitter that stalls in the middle of a message or does
 // not read.
-constexpr std::chrono::seconds kSubmitterPatience{10};
-constexpr std::chrono::seconds kStandingInterval{1};
+constexpr std::chrono::seconds kSubmitterTimeout{10};
+constexpr std::chrono::seconds kStateInterval{1};
 // Between the heartbeats of two sessions. A thousand at once would delay each request behind them.
-constexpr std::chrono::milliseconds kStandingStagger{10};
+constexpr std::chrono::milliseconds kStateStagger{10};
 constexpr std::chrono::milliseconds kFullQueuePause{1};
 constexpr std::uint64_t kUnsentAnswerBytesMax = 256u << 10;
 
@@ -43,7 +43,7 @@ Error too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
 struct SubmitSession::WayBack {
   // On the loop, within the transaction's completion.
   Done done_of(const Sent& sent, Result<Committed> result) const {
-    Done done{sent.round, std::move(result), ground.queue.tells_repeat};
+    Done done{sent.round, std::move(result), context.queue.tells_repeat};
     if (!done.result && done.result.error().cause() == ErrorCause::kSkipped) {
       done.is_repeat = false;
       return done;  // it has used up its number, as a success does (U25)
@@ -58,7 +58,7 @@ struct SubmitSession::WayBack {
 
   void judge_failure(const Sent& sent, Done& done) const {
     const ErrorCode code = done.result.error().code();
-    const bool term_lasts = ground.standing().reign == sent.reign;
+    const bool term_lasts = context.state().reign == sent.reign;
     done.is_answer = code == ErrorCode::kExpired || code == ErrorCode::kOutOfOrder ||
                      code == kNoRoomForKey || (sent.is_unfit && concerns_one(code) && term_lasts);
     done.is_repeat = false;
@@ -66,26 +66,26 @@ struct SubmitSession::WayBack {
     // term lasts, all earlier submissions are applied by now, so the client table shows whether an
     // earlier copy took effect.
     if (code != ErrorCode::kNoSpace || !term_lasts) return;
-    std::optional<Result<Committed>> before = ground.remembered(sent.id, sent.digest);
+    std::optional<Result<Committed>> before = context.remembered(sent.id, sent.digest);
     done.is_full = !before;
     if (before && *before) done = {sent.round, *std::move(before), true};
   }
 
-  const SubmitContext& ground;  // lives until the link closes at the loop
+  const SubmitContext& context;  // lives until the link closes at the loop
   const std::shared_ptr<IoLink> link;
   const std::shared_ptr<Rounds> rounds;
   const std::weak_ptr<SubmitSession> session;
 };
 
 SubmitSession::~SubmitSession() noexcept {
-  ground_.standbys.lose(this);
+  context_.standbys.lose(this);
   thread_.note_wait(wait_, false);
-  if (rounds_ != nullptr) ground_.submitters.leave(submitter_);
+  if (rounds_ != nullptr) context_.submitters.leave(submitter_);
 }
 
 Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica,
                                QuerySession::Shown shown) {
-  rights_ = rights;
+  permissions_ = rights;
   // A replica passes the error on, and decides for its own client.
   shown_ = [this, shown = std::move(shown)](const Error& error) {
     return is_trusted() ? error : shown(error);
@@ -94,8 +94,8 @@ Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_repli
   Result<void> ended = co_await greet(rights);
   if (ended) {
     co_await thread_.refresh();
-    tasks_.add(tell_standing());
-    kj::Promise<Error> stalled = when_stalled(thread_.clock, channel_, kSubmitterPatience);
+    tasks_.add(send_state());
+    kj::Promise<Error> stalled = when_stalled(thread_.clock, channel_, kSubmitterTimeout);
     kj::Promise<Result<void>> taking = take_all();
     ended = co_await taking.exclusiveJoin(
         stalled.then([](Error&& why) -> Result<void> { return fail(std::move(why)); }));
@@ -104,7 +104,7 @@ Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_repli
   queries_ = nullptr;
   if (ended.error().code() == ErrorCode::kClosed) co_return ended.error();
   submit_wire::send(channel_, submit_wire::Refusal{ended.error()});
-  co_await channel_.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kStandingInterval));
+  co_await channel_.when_unsent_below(0).exclusiveJoin(thread_.clock.after(kStateInterval));
   co_return ended.error();
 }
 
@@ -112,7 +112,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   kj::Promise<Result<StreamMessage>> receiving = channel_.receive();
   CO_ASSIGN_OR_RETURN(
       const StreamMessage first,
-      co_await within(thread_.clock, kSubmitterPatience, kj::mv(receiving), "a new connection"));
+      co_await within(thread_.clock, kSubmitterTimeout, kj::mv(receiving), "a new connection"));
   CO_ASSIGN_OR_RETURN(const submit_wire::Message message, submit_wire::decode(first.control()));
   const auto* hello = std::get_if<submit_wire::Hello>(&message);
   const bool is_reader = std::holds_alternative<submit_wire::QueryHello>(message);
@@ -134,44 +134,44 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
 void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   CHECK(rounds_ == nullptr);
   submitter_ = hello.submitter;
-  rounds_ = ground_.submitters.join(submitter_);
-  way_back_ = std::make_shared<WayBack>(WayBack{ground_, thread_.link, rounds_, weak_from_this()});
-  bytes_max_ = thread_.standing().transaction_bytes_max;
+  rounds_ = context_.submitters.join(submitter_);
+  way_back_ = std::make_shared<WayBack>(WayBack{context_, thread_.link, rounds_, weak_from_this()});
+  bytes_max_ = thread_.state().transaction_bytes_max;
 }
 
-// Sends the directory and the Standing whenever they change, so that the peer hears at once when
-// this replica becomes the leader (U6). The Standing is also the heartbeat, which is sent only
+// Sends the directory and the ReplicaState whenever they change, so that the peer hears at once when
+// this replica becomes the leader (U6). The ReplicaState is also the heartbeat, which is sent only
 // while the peer may be waiting for something (U12).
-Task<void> SubmitSession::tell_standing() {
+Task<void> SubmitSession::send_state() {
   std::optional<Epoch> told;
   std::optional<submit_wire::Directory> told_directory;
   std::uint64_t received = 0;
   std::chrono::nanoseconds needed_at{0};
-  const std::chrono::nanoseconds phase = ++ground_.greeted * kStandingStagger;
+  const std::chrono::nanoseconds phase = ++context_.greeted * kStateStagger;
   while (true) {
     if (told_directory != thread_.directory()) {
       submit_wire::Directory directory = told_directory.emplace(thread_.directory());
       directory.serves_both = serves_both_;
-      directory.passes_calls = ground_.passes_calls;
+      directory.passes_calls = context_.passes_calls;
       directory.takes_residue_notes = true;
       submit_wire::send(channel_, std::move(directory));
     }
-    const submit_wire::Standing standing = thread_.standing();
+    const submit_wire::ReplicaState state = thread_.state();
     // An acknowledgement shows as much as a heartbeat. A peer with watches gets each heartbeat all
     // the same, so that it hears no silence which this loop does not measure.
     const bool has_watches = queries_ && queries_->has_watches();
     const bool is_heard =
         (std::exchange(has_answered_, false) && !has_watches) || channel_.unsent_bytes() > 0;
-    if (std::exchange(told, standing.reign) != standing.reign || !is_heard)
-      submit_wire::send(channel_, standing);
+    if (std::exchange(told, state.reign) != state.reign || !is_heard)
+      submit_wire::send(channel_, state);
     const bool has_spoken = channel_.bytes_received() != received;
     received = channel_.bytes_received();
     if (has_spoken || owes_answers()) needed_at = thread_.clock.now();
     const bool is_idle = thread_.clock.now() >= needed_at + submit_wire::kHeartbeatsFor;
-    const auto rest = kStandingInterval - ((thread_.clock.now() + phase) % kStandingInterval);
+    const auto rest = kStateInterval - ((thread_.clock.now() + phase) % kStateInterval);
     kj::Promise<void> next = is_idle ? heard_.wait() : thread_.clock.after(rest);
     next = next.then([this] { return thread_.refresh(); });
-    co_await thread_.when_news().exclusiveJoin(kj::mv(next));
+    co_await thread_.when_changed().exclusiveJoin(kj::mv(next));
   }
 }
 
@@ -185,8 +185,8 @@ bool SubmitSession::is_trusted() {
   return is_trusted_;
 }
 
-Result<void> SubmitSession::check_rights(const submit_wire::Message& message) {
-  detail::MachineHooks& hooks = detail::MachineHooks::of(ground_.machine);
+Result<void> SubmitSession::check_permissions(const submit_wire::Message& message) {
+  detail::MachineHooks& hooks = detail::MachineHooks::of(context_.machine);
   const bool is_batch = std::holds_alternative<submit_wire::Batch>(message);
   // A program that has no use for names gets that of an unknown replica itself into its log.
   if (is_batch && claims_to_be_replica_) is_trusted();
@@ -197,15 +197,15 @@ Result<void> SubmitSession::check_rights(const submit_wire::Message& message) {
       queries != nullptr && queries_) {
     for (const submit_wire::Queries::One& query : queries->all) {
       const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
-      if (!(is_call ? rights_.write : rights_.read))
+      if (!(is_call ? permissions_.write : permissions_.read))
         return fail(ErrorCode::kPermission,
-                    fmt::format("{} is not among the replica's `{}`", rights_.name,
+                    fmt::format("{} is not among the replica's `{}`", permissions_.name,
                                 is_call ? "writers" : "readers"));
       needs_name = needs_name || is_call;
     }
   }
   if (needs_name && claims_to_be_replica_ && !is_trusted())
-    return fail(ErrorCode::kBusy, rights_.name + " is not known as a replica here");
+    return fail(ErrorCode::kBusy, permissions_.name + " is not known as a replica here");
   return ok();
 }
 
@@ -218,7 +218,7 @@ Task<Result<void>> SubmitSession::take_all() {
     CO_ASSIGN_OR_RETURN(const StreamMessage received, co_await kj::mv(receiving));
     CO_ASSIGN_OR_RETURN(const submit_wire::Message message,
                         submit_wire::decode_with_head(received));
-    CO_TRY(check_rights(message));
+    CO_TRY(check_permissions(message));
     heard_.raise();
     const Flag taking(is_taking_);
     const auto* batch = std::get_if<submit_wire::Batch>(&message);
@@ -236,7 +236,7 @@ Task<Result<void>> SubmitSession::take_all() {
       begin_submitting(*hello);
     } else if (const auto* beat = std::get_if<submit_wire::Heartbeat>(&message)) {
       if (beat->report && is_trusted())
-        ground_.standbys.hear(this, *beat->report, thread_.clock.now());
+        context_.standbys.hear(this, *beat->report, thread_.clock.now());
     } else {
       co_return fail(ErrorCode::kDamaged, "a message is out of place on this connection");
     }
@@ -246,8 +246,8 @@ Task<Result<void>> SubmitSession::take_all() {
 Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
   if (piece.all > bytes_max_) co_return fail(too_large(piece.all, bytes_max_));
   if (!large_) {
-    SharedTurns::Turn turn = co_await ground_.large.take(*thread_.link);
-    large_.emplace(Large{std::move(turn), piece.all, thread_.clock.now() + kSubmitterPatience, {}});
+    SharedAsyncMutex::Turn turn = co_await context_.large.take(*thread_.link);
+    large_.emplace(Large{std::move(turn), piece.all, thread_.clock.now() + kSubmitterTimeout, {}});
   }
   if (piece.all != large_->all || large_->bytes.size() + piece.bytes.size() > piece.all)
     co_return fail(ErrorCode::kDamaged, "a piece does not fit the pieces before it");
@@ -258,7 +258,7 @@ Task<Result<void>> SubmitSession::take(submit_wire::Piece piece) {
   const auto earned =
       std::chrono::microseconds(1'000'000 * piece.bytes.size() / submit_wire::kPieceBytes);
   large_->until = std::min<std::chrono::nanoseconds>(large_->until + earned,
-                                                     thread_.clock.now() + kSubmitterPatience);
+                                                     thread_.clock.now() + kSubmitterTimeout);
   co_return ok();
 }
 
@@ -270,7 +270,7 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
   // (U4).
   rounds_->end_before(batch.round);
   bool is_open = is_current(batch);
-  SharedTurns::Turn turn;
+  SharedAsyncMutex::Turn turn;
   for (submit_wire::Entry entry : batch.entries) {
     if (entry.form == Form::kLeftOut && entry.size <= bytes_max_)
       co_return fail(ErrorCode::kDamaged, "a transaction is left out that is not too large");
@@ -280,7 +280,7 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
       entry.bytes = as_bytes(large_->bytes);
     }
     // Each client keeps one place in a queue that apply() cannot empty soon (U20).
-    if (is_open && unanswered_ > 0 && !claims_to_be_replica_ && ground_.queue.is_backed_up()) {
+    if (is_open && unanswered_ > 0 && !claims_to_be_replica_ && context_.queue.is_backed_up()) {
       cut_round_ = batch.round;
       rounds_->end_before(batch.round + 1);
       is_open = false;
@@ -296,9 +296,9 @@ Task<Result<void>> SubmitSession::take(const submit_wire::Batch& batch) {
 
 // A batch counts only in the term that it names (U3), and only until a later round of its submitter
 // is seen (U4). Other batches get no answer. The submitter learns of a new term from the next
-// Standing.
+// ReplicaState.
 bool SubmitSession::is_current(const submit_wire::Batch& batch) const {
-  const Epoch reign = thread_.standing().reign;
+  const Epoch reign = thread_.state().reign;
   return reign.value > 0 && batch.reign == reign && rounds_->accepts(batch.round);
 }
 
@@ -309,8 +309,8 @@ bool SubmitSession::has_room() const {
 // At a full queue the sessions line up, and only the first one polls, so a thousand sessions cost
 // no more than one. A session that finds no room in its turn pauses, and goes to the end of the
 // line.
-Task<void> SubmitSession::wait_for_room(SharedTurns::Turn& turn) {
-  if (unanswered_ == 0) ++ground_.turned_away;
+Task<void> SubmitSession::wait_for_room(SharedAsyncMutex::Turn& turn) {
+  if (unanswered_ == 0) ++context_.turned_away;
   if (turn && has_room()) co_await thread_.clock.after(kFullQueuePause);
   turn.reset();
   if (channel_.unsent_bytes() > kUnsentAnswerBytesMax)
@@ -318,7 +318,7 @@ Task<void> SubmitSession::wait_for_room(SharedTurns::Turn& turn) {
   else if (unanswered_ >= submit_wire::kWindow)
     co_await answered_.wait();
   else
-    turn = co_await ground_.full_queue.take(*thread_.link);
+    turn = co_await context_.full_queue.take(*thread_.link);
 }
 
 // Puts one transaction into the queue, unless its round is over. False: the queue is full.
@@ -326,13 +326,13 @@ bool SubmitSession::submit(const submit_wire::Batch& batch, const submit_wire::E
   Submission submission{.transaction = entry.bytes,
                         .id = &entry.id,
                         .reign = batch.reign,
-                        .peer = is_trusted_ ? nullptr : &rights_.name,
+                        .peer = is_trusted_ ? nullptr : &permissions_.name,
                         .forwarded_name = entry.submitter,
                         .residue = entry.residue};
   const bool has_bytes = entry.form != submit_wire::Entry::Form::kLeftOut;
   submission.digest = has_bytes ? digest_of_request(entry.bytes) : RequestDigest{entry.digest};
   if (entry.size > bytes_max_) submission.unfit = too_large(entry.size, bytes_max_);
-  submission = checked(ground_.machine, ground_.queue, std::move(submission));
+  submission = checked(context_.machine, context_.queue, std::move(submission));
   const Sent sent{batch.reign, batch.round, entry.id, submission.unfit.has_value(),
                   submission.digest};
   Engine::Completion done = [way = way_back_, sent](Result<Committed> result) {

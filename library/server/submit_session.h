@@ -1,7 +1,7 @@
 // Serves one connection of a client, or of a forwarding replica, at a replica. After the greeting
 // the session reads batches of numbered transactions. It puts those of the current term and round
 // into the leader's queue, and sends the answers back in order. A second task sends the replica's
-// Standing and directory. Queries on the connection go to a QuerySession. The rules are in
+// ReplicaState and directory. Queries on the connection go to a QuerySession. The rules are in
 // docs/internals/submission-protocol.md.
 //
 // Owns:    the connection, and the answers that are not sent yet.
@@ -47,7 +47,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
 
  private:
   struct Large {
-    SharedTurns::Turn turn;
+    SharedAsyncMutex::Turn turn;
     std::uint64_t all = 0;
     std::chrono::nanoseconds until;
     std::string bytes;
@@ -74,26 +74,26 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   void begin_submitting(const submit_wire::Hello& hello);
   Task<Result<void>> take_all();
   bool is_trusted();
-  Result<void> check_rights(const submit_wire::Message& message);
+  Result<void> check_permissions(const submit_wire::Message& message);
   Task<Result<void>> take(submit_wire::Piece piece);
   Task<Result<void>> take(const submit_wire::Batch& batch);
   bool is_current(const submit_wire::Batch& batch) const;
   bool has_room() const;
-  Task<void> wait_for_room(SharedTurns::Turn& turn);
+  Task<void> wait_for_room(SharedAsyncMutex::Turn& turn);
   bool submit(const submit_wire::Batch& batch, const submit_wire::Entry& entry);
   void on_done(Done done);
   void end_round(std::uint64_t round, submit_wire::Answers::Rest rest, std::string why = {});
   submit_wire::Answers& answers_of(std::uint64_t round);
   void send_answers();
-  Task<void> tell_standing();
+  Task<void> send_state();
   bool owes_answers() const;
 
   SessionThread& thread_;
-  SubmitContext& ground_ = thread_.shared;
+  SubmitContext& context_ = thread_.shared;
   StreamChannel channel_;
   std::shared_ptr<QuerySession> queries_;  // null before the greeting, and after the end
   bool is_probe_ = false;
-  PeerRights rights_;
+  PeerRights permissions_;
   std::function<bool()> is_replica_;
   QuerySession::Shown shown_;
   bool claims_to_be_replica_ = false;

@@ -14,7 +14,7 @@ constexpr ChannelLimits kGreetingLimits{.frames_bytes_max = 0, .control_bytes_ma
 
 }  // namespace
 
-Task<Result<submit_wire::Standing>> greet_replica(Seams seams, std::string address) {
+Task<Result<submit_wire::ReplicaState>> greet_replica(Seams seams, std::string address) {
   using Connected = Result<kj::Own<kj::AsyncIoStream>>;
   kj::Promise<Connected> connecting = seams.network.connect(address).then(
       [](kj::Own<kj::AsyncIoStream> stream) -> Connected { return kj::mv(stream); },
@@ -33,7 +33,7 @@ Task<Result<submit_wire::Standing>> greet_replica(Seams seams, std::string addre
     CO_ASSIGN_OR_RETURN(const StreamMessage second, co_await channel.receive());
     CO_ASSIGN_OR_RETURN(answer, submit_wire::decode(second.control()));
   }
-  if (const auto* standing = std::get_if<submit_wire::Standing>(&answer)) co_return *standing;
+  if (const auto* state = std::get_if<submit_wire::ReplicaState>(&answer)) co_return *state;
   if (const auto* refusal = std::get_if<submit_wire::Refusal>(&answer))
     co_return fail(refusal->why);
   co_return fail(ErrorCode::kDamaged, address + " does not answer as a replica does");

@@ -14,6 +14,6 @@ namespace varve {
 
 // kPermission: the replica has taken the connection, and this certificate may not submit. kBusy:
 // the replica has no room. The caller sets the timeout.
-Task<Result<submit_wire::Standing>> greet_replica(Seams seams, std::string address);
+Task<Result<submit_wire::ReplicaState>> greet_replica(Seams seams, std::string address);
 
 }  // namespace varve

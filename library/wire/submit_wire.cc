@@ -105,7 +105,7 @@ struct ListedHead {
   std::uint64_t leads = 0;
 };
 static_assert(sizeof(QueryHead) == 32 && sizeof(DirectoryHead) == 16 && sizeof(ListedHead) == 24);
-static_assert(sizeof(Tag) == 8 && sizeof(Hello) == 16 && sizeof(Standing) == 56);
+static_assert(sizeof(Tag) == 8 && sizeof(Hello) == 16 && sizeof(ReplicaState) == 56);
 static_assert(sizeof(PieceHead) == 16 && sizeof(BatchHead) == 24 && sizeof(EntryHead) == 40);
 static_assert(sizeof(AnswersHead) == 24 && sizeof(ResultHead) == 24);
 
@@ -127,7 +127,7 @@ class MessageWriter {
   }
 
   void operator()(const Hello& hello) { put(hello); }
-  void operator()(const Standing& standing) { put(standing); }
+  void operator()(const ReplicaState& state) { put(state); }
   void operator()(const Refusal& refusal) { put_error(refusal.why); }
   void operator()(const Piece& piece) {
     put(PieceHead{piece.all, piece.bytes.size()});
@@ -459,7 +459,7 @@ Result<Message> decode(Bytes bytes) {
     case Kind::kBatch:
       return reader.finish(reader.batch());
     case Kind::kStanding:
-      return reader.finish(reader.take<Standing>());
+      return reader.finish(reader.take<ReplicaState>());
     case Kind::kAnswers:
       return reader.finish(reader.answers());
     case Kind::kRefusal:

@@ -69,7 +69,7 @@ struct Batch {
 // --- To a submitter ---
 
 // The answer to Hello. It comes again when the role changes, and each second as a heartbeat.
-struct Standing {
+struct ReplicaState {
   Uuid journal;  // the journal's namespace
   Uuid replica;  // the replica's id in elections
   Epoch reign;   // the term in which the replica leads; 0: it does not lead
@@ -95,7 +95,7 @@ struct Refusal {
   Error why;
 };
 
-// --- Queries. A connection that begins with QueryHello gets Standing and Refusal too. ---
+// --- Queries. A connection that begins with QueryHello gets ReplicaState and Refusal too. ---
 
 // A reader has at most this many queries in flight.
 inline constexpr std::size_t kQueryWindow = 256;
@@ -143,7 +143,7 @@ struct QueryAnswers {
 
 // --- On each connection ---
 
-// What a replica knows of its journal. It comes before the first Standing, and after each change.
+// What a replica knows of its journal. It comes before the first ReplicaState, and after each change.
 struct Directory {
   struct Replica {
     Uuid id;
@@ -178,7 +178,7 @@ struct Heartbeat {
 inline constexpr std::chrono::milliseconds kReportInterval{100};
 inline constexpr std::chrono::seconds kHeartbeatsFor{10};
 
-using Message = std::variant<Hello, Piece, Batch, Standing, Answers, Refusal, QueryHello, Queries,
+using Message = std::variant<Hello, Piece, Batch, ReplicaState, Answers, Refusal, QueryHello, Queries,
                              QueryAnswers, Directory, Heartbeat>;
 
 std::string encode(const Message& message);

@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::seconds kDataNodeAvoided = std::chrono::minutes(10);
 constexpr std::chrono::seconds kSlowUpload{2};
 constexpr std::chrono::seconds kStalledUpload{5};
-constexpr std::chrono::milliseconds kAcceptPatience{400};
+constexpr std::chrono::milliseconds kAcceptTimeout{400};
 
 }  // namespace
 
@@ -36,7 +36,7 @@ bool DataNodes::Transfer::accept() {
 }
 
 bool DataNodes::Transfer::should_leave(int tries) const {
-  const auto patience = kAcceptPatience * (1 << std::clamp(tries / 2 - 2, 0, 10));
+  const auto patience = kAcceptTimeout * (1 << std::clamp(tries / 2 - 2, 0, 10));
   return !is_accepted_ && std::chrono::steady_clock::now() - began_ >= patience &&
          all_.has_slow_uploads();
 }

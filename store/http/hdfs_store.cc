@@ -77,7 +77,7 @@ void TwinWrites::cancel() {
 
 // The writer of an older draft is taken for dead. If it lives, its call ends with kIo.
 constexpr std::chrono::seconds kDraftAgeMax = std::chrono::minutes(15);
-constexpr std::chrono::seconds kTwinPatience{3};
+constexpr std::chrono::seconds kTwinTimeout{3};
 constexpr std::string_view kAddressHint =
     "; name the NameNode's HTTP port, with tls=yes for HTTPS, or set HADOOP_CONF_DIR";
 
@@ -328,8 +328,8 @@ class HdfsStore final : public Store {
     for (int tries = 0;;) {
       const std::optional<DataNodes::Upload> twin = node.accepted_upload(object);
       const bool waits = twin && (failure || !twin->is_slow || is_held_up_like_any(node, *twin));
-      Stage stage = twin_writes_.await(twins, waits ? kTwinPatience : std::chrono::seconds(0));
-      if (stage == Stage::kRenaming) stage = twin_writes_.await(twins, kTwinPatience);
+      Stage stage = twin_writes_.await(twins, waits ? kTwinTimeout : std::chrono::seconds(0));
+      if (stage == Stage::kRenaming) stage = twin_writes_.await(twins, kTwinTimeout);
       if (stage == Stage::kDecided) return false;
       if (waits && http_.is_abandoned())
         return fail(Cause::kDataNode, ErrorCode::kIo, "nobody waits for this write any more");

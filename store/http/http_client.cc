@@ -20,7 +20,7 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::milliseconds kLookUpPatience{500};
+constexpr std::chrono::milliseconds kLookUpTimeout{500};
 constexpr std::chrono::seconds kLookUpPause{1};
 constexpr std::chrono::seconds kAddressLife{60};
 
@@ -195,7 +195,7 @@ HostAddresses::Found HostAddresses::find(const std::string& host) {
   }
   // After a failure no request waits again, until a look-up has succeeded.
   if (table_->cache.find(host).fault.empty() &&
-      !table_->answered.wait_until(lock, name.asked_at + kLookUpPatience,
+      !table_->answered.wait_until(lock, name.asked_at + kLookUpTimeout,
                                    [&] { return !name.is_asked; }))
     table_->cache.note(host, fail(ErrorCode::kIo, "the name service does not answer"));
   return table_->cache.find(host);

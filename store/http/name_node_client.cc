@@ -17,7 +17,7 @@ using HdfsCause = HdfsError::Cause;
 constexpr std::chrono::hours kTokenLife{1};
 constexpr std::chrono::minutes kTokenRetry{1};
 constexpr std::chrono::minutes kRpcAddressRetry{1};
-constexpr std::chrono::seconds kSignOfLifePatience{2};
+constexpr std::chrono::seconds kHeartbeatTimeout{2};
 // HDFS waits 65 s or more for each silent DataNode of a pipeline, and 8 minutes to send to one.
 constexpr std::chrono::minutes kTransferSilenceMax{10};
 constexpr int kRedirectsMax = 4;
@@ -163,7 +163,7 @@ HdfsResult<std::string> NameNodeClient::login(const std::string& refused) {
   std::unique_lock lock(mutex_);
   if (is_good()) return login_;
   lock.unlock();
-  const std::unique_lock turn(getting_token_, kSignOfLifePatience);  // goes on without it
+  const std::unique_lock turn(getting_token_, kHeartbeatTimeout);  // goes on without it
   lock.lock();
   if (is_good()) return login_;
   login_ends_ = std::max(login_ends_, Steady::now() + kTokenRetry);  // a token lasts for a day
@@ -194,7 +194,7 @@ void NameNodeClient::reroute() {
 HdfsResult<void> NameNodeClient::check_silence() {
   if (!is_silent_ || waiting_ == 0) return {};
   const std::string url = fmt::format("{}{}/?op=GETFILESTATUS&{}", origin_, kWebHdfs, user_);
-  if (http_.send(for_hadoop({.method = "GET", .url = url, .silence_max = kSignOfLifePatience})))
+  if (http_.send(for_hadoop({.method = "GET", .url = url, .silence_max = kHeartbeatTimeout})))
     is_silent_ = false;
   if (!is_silent_) return {};
   return fail(HdfsCause::kNoAnswer, ErrorCode::kBusy, fmt::format("NameNode {} is silent", web_));

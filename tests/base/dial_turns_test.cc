@@ -11,25 +11,25 @@
 namespace varve {
 namespace {
 
-TEST(DialTurns, limit_each_address_until_a_turn_ends_or_expires) {
+TEST(DialLimiter, limit_each_address_until_a_turn_ends_or_expires) {
   SimWorld world(1);
-  DialTurns turns;
-  std::vector<DialTurns::Turn> held;
+  DialLimiter turns;
+  std::vector<DialLimiter::Turn> held;
   Tasks dials;
   const auto dial = [&](const char* address) {
-    kj::Promise<DialTurns::Turn> taking = turns.take(world.seams(), address);
-    dials.add(taking.then([&](DialTurns::Turn&& turn) { held.push_back(std::move(turn)); }));
+    kj::Promise<DialLimiter::Turn> taking = turns.take(world.seams(), address);
+    dials.add(taking.then([&](DialLimiter::Turn&& turn) { held.push_back(std::move(turn)); }));
   };
-  for (std::size_t i = 0; i < DialTurns::kAtOnce + 2; ++i) dial("silent:1");
+  for (std::size_t i = 0; i < DialLimiter::kAtOnce + 2; ++i) dial("silent:1");
   dial("other:1");
   world.run_for(std::chrono::seconds(1));
-  ASSERT_EQ(held.size(), DialTurns::kAtOnce + 1);
+  ASSERT_EQ(held.size(), DialLimiter::kAtOnce + 1);
   EXPECT_EQ(*held.back(), "other:1");
   held.front() = nullptr;
   world.run_for(std::chrono::seconds(1));
-  EXPECT_EQ(held.size(), DialTurns::kAtOnce + 2);
-  world.run_for(DialTurns::kTimeMax);
-  EXPECT_EQ(held.size(), DialTurns::kAtOnce + 3);
+  EXPECT_EQ(held.size(), DialLimiter::kAtOnce + 2);
+  world.run_for(DialLimiter::kTimeMax);
+  EXPECT_EQ(held.size(), DialLimiter::kAtOnce + 3);
 }
 
 }  // namespace

@@ -148,7 +148,7 @@ bool run_version(Bytes input) {
 bool run_stored(Bytes input) {
   const auto parse = [](const std::string& text) {
     return parse_stored(decode_stored_version, text) || parse_stored(decode_object_head, text) ||
-           decode_note(as_bytes(text)) || decode_wish(as_bytes(text)) ||
+           decode_note(as_bytes(text)) || decode_operator_request(as_bytes(text)) ||
            decode_pause(as_bytes(text)) || parse_backup_note(text) || parse_backup_entries(text);
   };
   const std::string text(as_text(input));

@@ -27,7 +27,7 @@
 namespace varve::fuzz {
 namespace {
 
-constexpr submit_wire::Standing kSeedStanding{{1, 1}, {2, 2}, Epoch{3}, TxId{4}, 1000};
+constexpr submit_wire::ReplicaState kSeedState{{1, 1}, {2, 2}, Epoch{3}, TxId{4}, 1000};
 
 // True when all the bytes are messages.
 bool decodes_submissions(Bytes rest) {
@@ -101,7 +101,7 @@ void play_submitter(Bytes bytes) {
     if (question == "bad") throw std::invalid_argument("it is bad");
   };
   state.validator = [](Bytes transaction) -> Result<void> {
-    CHECK(transaction.size() <= kSeedStanding.transaction_bytes_max, transaction.size());
+    CHECK(transaction.size() <= kSeedState.transaction_bytes_max, transaction.size());
     if (as_text(transaction) != "bad") return {};
     return fail(ErrorCode::kRefused, "it is bad");
   };
@@ -112,7 +112,7 @@ void play_submitter(Bytes bytes) {
   };
   FuzzedReplica runner(state, views);
   SubmitContext ground{
-      .standing = [] { return kSeedStanding; },
+      .state = [] { return kSeedState; },
       .remembered = [](const SubmissionId&, RequestDigest) { return std::nullopt; },
       .queue = queue,
       .queries = runner,
@@ -120,7 +120,7 @@ void play_submitter(Bytes bytes) {
   IoThreads loop(the_world().seams());
   std::atomic<SessionThread::Time> oldest_wait;
   SessionThread thread(ground, std::make_shared<IoLink>(loop, IoThreads::kLoop), oldest_wait);
-  thread.hear(kSeedStanding, {});
+  thread.hear(kSeedState, {});
   FuzzedPeer peer(bytes);
   auto session = std::make_shared<SubmitSession>(thread, peer.take_stream());
   kj::Promise<void> running = session->run({}, [] { return false; })
@@ -217,14 +217,14 @@ std::vector<std::string> submit_seeds() {
     return Entry{{{{5, 5}, TxId{4}}, number}, form, size, as_bytes(bytes)};
   };
   const Hello hello{{5, 5}};
-  const Epoch reign = kSeedStanding.reign;
+  const Epoch reign = kSeedState.reign;
   const Committed done{TxId{5}, {1, "reply"}};
   return {
       connection_of({hello, Batch{reign, 1, {entry(1, {}, 1, "a"), entry(2, {}, 3, "bad")}},
                      Batch{reign, 2, {entry(2, Entry::Form::kLeftOut, 5000, "")}}}),
       connection_of({hello, Piece{7, as_bytes("one")}, Piece{7, as_bytes("more")},
                      Batch{reign, 1, {entry(1, Entry::Form::kInPieces, 7, "")}}}),
-      connection_of({kSeedStanding, kSeedStanding, Answers{1, Answers::Rest::kWait, "", {done}},
+      connection_of({kSeedState, kSeedStanding, Answers{1, Answers::Rest::kWait, "", {done}},
                      Answers{1, Answers::Rest::kSendAgain, "", {fail(ErrorCode::kExpired, "who")}},
                      Answers{2, Answers::Rest::kSendLater, "full", {done}}}),
       connection_of({QueryHello{},
@@ -232,7 +232,7 @@ std::vector<std::string> submit_seeds() {
                      Queries{{{3, AtLeast{TxId{4}}, as_bytes("one with a long answer")},
                               {4, AtLeast{TxId{5}}, {}},
                               {5, std::nullopt, {}}}}}),
-      connection_of({kSeedStanding, kSeedStanding,
+      connection_of({kSeedState, kSeedStanding,
                      QueryAnswers{{{2, Answer{TxId{4}, {1, "reply"}}},
                                    {1, fail(ErrorCode::kBusy, "not yet")}}},
                      QueryAnswers{{{3, fail(ErrorCode::kRefused, "it is bad")}}}}),

@@ -87,7 +87,7 @@ class ConnectionRules : public ::testing::Test {
   }
   static int count_heartbeats(HandEnd& hand, int most) {
     int heard = 0;
-    while (heard < most && hand.next<submit_wire::Standing>(3s)) ++heard;
+    while (heard < most && hand.next<submit_wire::ReplicaState>(3s)) ++heard;
     return heard;
   }
 
@@ -241,7 +241,7 @@ TEST_F(ConnectionRules, R46_the_probe_of_the_last_release_is_answered) {
   const auto hand = connect();
   hand->channel().send(control_head(StreamKind::kRequest, 1),
                        submit_wire::encode(submit_wire::Hello{}));
-  EXPECT_TRUE(hand->next<submit_wire::Standing>());
+  EXPECT_TRUE(hand->next<submit_wire::ReplicaState>());
 }
 
 TEST_F(ConnectionRules, U12_a_client_that_waits_for_long_keeps_its_connections_to_standbys) {
@@ -258,7 +258,7 @@ TEST_F(ConnectionRules, U12_a_waiting_client_asks_for_heartbeats) {
   client_->lines().add("rm1:1");
   HandEnd replica(world(), world().wait(listener->accept()).stream);
   replica.send(submit_wire::Directory{.serves_both = true});
-  replica.send(submit_wire::Standing{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});
+  replica.send(submit_wire::ReplicaState{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});
   client_->submit("a");
   EXPECT_TRUE(replica.next<submit_wire::Heartbeat>(4800ms));
 }
@@ -286,7 +286,7 @@ TEST_F(ConnectionRules, R46_a_replica_that_is_too_old_gets_no_transaction) {
   kj::Own<Listener> listener = world().wait(world().machine("rm1").network().listen("rm1:1"));
   client_->lines().add("rm1:1");
   HandEnd replica(world(), world().wait(listener->accept()).stream);
-  replica.send(submit_wire::Standing{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});  // and no Directory
+  replica.send(submit_wire::ReplicaState{{1, 1}, {}, Epoch{1}, TxId{9}, 1000});  // and no Directory
   client_->submit("a");
   EXPECT_FALSE(replica.next<submit_wire::Batch>());
   EXPECT_THAT(client_->lines().what_is_wrong(ReplicaConnections::Purpose::kSubmit),
@@ -393,7 +393,7 @@ TEST_F(ConnectionRules, U15_a_full_replica_tells_a_client_why_and_still_takes_a_
   for (int i = 0; i < 3; ++i) {
     hands.push_back(connect());
     hands.back()->send(submit_wire::Hello{{7, 7}});
-    ASSERT_TRUE(hands.back()->next<submit_wire::Standing>());
+    ASSERT_TRUE(hands.back()->next<submit_wire::ReplicaState>());
   }
   HandEnd late(world(), world().wait(world().machine("rm3").network().connect("rm1:7000")));
   late.send(submit_wire::Hello{{8, 8}});

@@ -86,15 +86,15 @@ class LargeAnswers : public MemoryRules {
     return std::make_unique<HandEnd>(
         world(), world().wait(world().machine("rm4").network().connect(address)));
   }
-  std::size_t held() { return replica().room_of_queries.held_bytes(); }
+  std::size_t held() { return replica().budget_of_queries.held_bytes(); }
 
   std::vector<std::unique_ptr<HandEnd>> hands_;
 };
 
 TEST_F(LargeAnswers, Q11_have_a_bound_for_all_connections) {
   ask(60, submit_wire::Queries::Kind::kQuery);
-  EXPECT_GT(held(), AnswerRoom::kBytesOfQueries - (5 * kMib));
-  EXPECT_LE(held(), AnswerRoom::kBytesOfQueries);
+  EXPECT_GT(held(), AnswerBudget::kBytesOfQueries - (5 * kMib));
+  EXPECT_LE(held(), AnswerBudget::kBytesOfQueries);
   hands_.clear();
   pass(1s);
   EXPECT_EQ(held(), 0U);
@@ -123,11 +123,11 @@ TEST_F(LargeAnswers, Q11_have_a_room_that_grows_with_their_limit) {
   server.roles.allow_insecure = true;
   server.roles.answer_bytes_max = 64 * kMib;
   ASSERT_TRUE(world().wait(server.start()));
-  for (const AnswerRoom* room :
-       {&server.replica().room_of_queries, &server.replica().room_of_calls}) {
-    const AnswerRoom::Share unread = room->hold(64 * kMib);
+  for (const AnswerBudget* room :
+       {&server.replica().budget_of_queries, &server.replica().budget_of_calls}) {
+    const AnswerBudget::Share unread = room->hold(64 * kMib);
     EXPECT_NE(room->reserve(64 * kMib), nullptr);
-    const AnswerRoom::Share more = room->hold(7 * (64 * kMib));
+    const AnswerBudget::Share more = room->hold(7 * (64 * kMib));
     EXPECT_EQ(room->reserve(5000), nullptr);
   }
 }
@@ -137,24 +137,24 @@ class LineForRoom : public ::testing::Test {
   static constexpr std::size_t kMib = 1U << 20;
 
   // Null: the room does not take the answer.
-  AnswerRoom::Share admit(std::size_t bytes, AnswerRoom::Share reserved = nullptr) {
+  AnswerBudget::Share admit(std::size_t bytes, AnswerBudget::Share reserved = nullptr) {
     SharedAnswer large({TxId(), {.data = std::string(bytes, 'x')}});
     return room_.admit(large, std::exchange(reserved, nullptr)) ? large.share : nullptr;
   }
 
-  const AnswerRoom room_ = AnswerRoom::of_queries(4 * kMib);
+  const AnswerBudget room_ = AnswerBudget::of_queries(4 * kMib);
 };
 
 TEST_F(LineForRoom, Q12_smaller_answers_pass_it_but_leave_room_for_the_first_query) {
-  AnswerRoom::Share older = room_.hold(17 * kMib);
+  AnswerBudget::Share older = room_.hold(17 * kMib);
   const auto place = room_.join_line();
   EXPECT_EQ(room_.reserve(4 * kMib), nullptr);
   older = nullptr;
   EXPECT_EQ(admit(4 * kMib), nullptr);
-  std::vector<AnswerRoom::Share> unread;
+  std::vector<AnswerBudget::Share> unread;
   for (const std::size_t bytes : {kMib, kMib / 4, kMib / 16}) {
     const std::size_t before = unread.size();
-    while (AnswerRoom::Share share = admit(bytes)) unread.push_back(std::move(share));
+    while (AnswerBudget::Share share = admit(bytes)) unread.push_back(std::move(share));
     EXPECT_GT(unread.size(), before) << bytes;
   }
   EXPECT_NE(admit(5000), nullptr);
@@ -165,14 +165,14 @@ TEST_F(LineForRoom, Q12_smaller_answers_pass_it_but_leave_room_for_the_first_que
 }
 
 TEST_F(LineForRoom, Q12_a_reservation_holds_also_for_an_answer_that_has_grown) {
-  AnswerRoom::Share first = room_.reserve(2 * kMib);
-  AnswerRoom::Share second = room_.reserve(2 * kMib);
-  AnswerRoom::Share third = room_.reserve(2 * kMib);
-  const AnswerRoom::Share others = room_.hold(25 * kMib);
+  AnswerBudget::Share first = room_.reserve(2 * kMib);
+  AnswerBudget::Share second = room_.reserve(2 * kMib);
+  AnswerBudget::Share third = room_.reserve(2 * kMib);
+  const AnswerBudget::Share others = room_.hold(25 * kMib);
   first = admit(3 * kMib, std::move(first));
   EXPECT_NE(first, nullptr);
-  EXPECT_EQ(room_.held_bytes(), AnswerRoom::kBytesOfQueries);
-  const AnswerRoom::Share encoded = room_.hold(kMib);
+  EXPECT_EQ(room_.held_bytes(), AnswerBudget::kBytesOfQueries);
+  const AnswerBudget::Share encoded = room_.hold(kMib);
   second = admit(2 * kMib, std::move(second));
   EXPECT_NE(second, nullptr);
   EXPECT_EQ(admit(3 * kMib, std::move(third)), nullptr);

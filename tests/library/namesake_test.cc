@@ -13,7 +13,7 @@ class Namesakes : public ThreeReplicas {
   // As `varve ha status` prints it.
   std::string problem_of(const std::string& name) {
     ReplicaWatch watch(cluster_.client(4), cluster_.url());
-    while (!watch.has_heard_all()) world().wait(watch.when_news());
+    while (!watch.has_heard_all()) world().wait(watch.when_changed());
     const ReplicaFindings findings = watch.findings();
     return findings.find(name) == nullptr ? "it is away" : findings.find(name)->info.problem;
   }

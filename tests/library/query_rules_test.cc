@@ -87,7 +87,7 @@ class QueryRules : public ::testing::Test {
     auto hand = std::make_unique<HandEnd>(
         world(), world().wait(world().machine("rm4").network().connect("rm1:7000")));
     hand->send(submit_wire::QueryHello{});
-    EXPECT_TRUE(hand->next<submit_wire::Standing>());
+    EXPECT_TRUE(hand->next<submit_wire::ReplicaState>());
     return hand;
   }
 

@@ -127,7 +127,7 @@ TEST_F(HostRules, R164_a_removed_node_is_not_ready_and_the_status_says_so) {
   work(5s);
   EXPECT_THAT(share_problem_on_page(3), HasSubstr("was removed"));
   kj::Own<ReplicaSurvey> survey = survey_replicas(cluster_.client(1), cluster_.url());
-  while (!survey->has_heard_all()) world().wait(survey->when_news());
+  while (!survey->has_heard_all()) world().wait(survey->when_changed());
   EXPECT_THAT(survey->findings().problems, ::testing::Contains(HasSubstr("n3:8485 is not ready")));
 }
 

@@ -24,7 +24,7 @@ namespace {
 using namespace std::chrono_literals;
 using submit_wire::Answers;
 using submit_wire::Batch;
-using submit_wire::Standing;
+using submit_wire::ReplicaState;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -94,7 +94,7 @@ class SubmissionRules : public ::testing::Test {
   std::unique_ptr<HandEnd> greet() {
     std::unique_ptr<HandEnd> hand = connect();
     hand->send(submit_wire::Hello{kByHand});
-    reign_ = hand->next<Standing>().value().reign;
+    reign_ = hand->next<ReplicaState>().value().reign;
     return hand;
   }
   Batch batch(std::uint64_t round, std::uint64_t number, std::string_view transaction) const {
@@ -113,7 +113,7 @@ class SubmissionRules : public ::testing::Test {
     client_->lines().add(host + ":1");
     auto hand = std::make_unique<HandEnd>(world(), world().wait(listener->accept()).stream);
     hand->send(submit_wire::Directory{.serves_both = true});
-    hand->send(Standing{journal, {}, reign, TxId{9}, 1000});
+    hand->send(ReplicaState{journal, {}, reign, TxId{9}, 1000});
     world().run_for(10ms);
     return hand;
   }
@@ -159,7 +159,7 @@ TEST_F(SubmissionRules, U3_a_transaction_in_doubt_does_not_go_back_to_an_older_r
   ASSERT_TRUE(newer->next<Batch>());
   newer = nullptr;
   EXPECT_FALSE(older->next<Batch>());
-  older->send(Standing{{1, 1}, {}, Epoch{3}, TxId{9}, 1000});
+  older->send(ReplicaState{{1, 1}, {}, Epoch{3}, TxId{9}, 1000});
   EXPECT_TRUE(older->next<Batch>());
 }
 
@@ -504,7 +504,7 @@ std::vector<submit_wire::Message> messages_of_each_kind() {
           Batch{Epoch{7},
                 8,
                 {{id, {}, 3, as_bytes("abc")}, {id, submit_wire::Entry::Form::kLeftOut, 9, {}}}},
-          Standing{{1, 2}, {3, 4}, Epoch{5}, TxId{6}, 7},
+          ReplicaState{{1, 2}, {3, 4}, Epoch{5}, TxId{6}, 7},
           Answers{8,
                   Answers::Rest::kSendLater,
                   "why",
@@ -647,11 +647,11 @@ TEST_F(IoThreadRules, U7_a_large_transaction_waits_for_the_one_on_another_thread
 TEST_F(IoThreadRules, U21_a_replica_whose_loop_hangs_sends_no_heartbeat) {
   start_with(1);
   const auto hand = greet();
-  ASSERT_TRUE(hand->next<Standing>(1100ms));
+  ASSERT_TRUE(hand->next<ReplicaState>(1100ms));
   threads().hold_up(IoThreads::kLoop, 4s);
   world().run_for(3900ms);
-  EXPECT_FALSE(hand->next<Standing>(50ms));
-  EXPECT_TRUE(hand->next<Standing>(100ms));
+  EXPECT_FALSE(hand->next<ReplicaState>(50ms));
+  EXPECT_TRUE(hand->next<ReplicaState>(100ms));
 }
 
 TEST_F(IoThreadRules, U22_nothing_follows_a_refusal_that_the_thread_has_not_heard_of) {
@@ -679,7 +679,7 @@ TEST_F(IoThreadRules, U23_a_new_connection_goes_to_the_thread_with_the_fewest) {
   for (int i = 0; i < 5; ++i) {
     hands.push_back(connect());
     hands.back()->send(submit_wire::Hello{kByHand});
-    EXPECT_EQ(static_cast<bool>(hands.back()->next<Standing>()), i < 4) << i;
+    EXPECT_EQ(static_cast<bool>(hands.back()->next<ReplicaState>()), i < 4) << i;
   }
 }
 
@@ -688,7 +688,7 @@ TEST_F(IoThreadRules, U24_requests_of_watches_do_not_pile_up_before_a_loop_that_
   start_with(1);
   const auto hand = connect();
   hand->send(submit_wire::QueryHello{});
-  ASSERT_TRUE(hand->next<Standing>());
+  ASSERT_TRUE(hand->next<ReplicaState>());
   threads().hold_up(IoThreads::kLoop, 2s);
   const std::string question(100'000, '?');
   for (std::uint64_t number = 1; number <= 50; ++number)
@@ -704,7 +704,7 @@ TEST_F(IoThreadRules, W6_the_answer_to_a_replaced_request_is_dropped_on_its_way)
   start_with(1);
   const auto hand = connect();
   hand->send(submit_wire::QueryHello{});
-  ASSERT_TRUE(hand->next<Standing>());
+  ASSERT_TRUE(hand->next<ReplicaState>());
   server(1).ledger.on_query = [](std::string_view question) {
     if (question == "old") throw std::invalid_argument("the old question");
   };

@@ -11,7 +11,7 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::seconds kGreetingPatience{5};
+constexpr std::chrono::seconds kGreetingTimeout{5};
 
 Task<ClientWay> try_client_way(Seams seams, wire::ReplicaInfo replica) {
   ClientWay way{std::move(replica), ClientWay::End::kUntried, ""};
@@ -23,21 +23,21 @@ Task<ClientWay> try_client_way(Seams seams, wire::ReplicaInfo replica) {
                                : address + " wants a certificate: give one by --profile";
     co_return way;
   }
-  kj::Promise<Result<submit_wire::Standing>> greeting = greet_replica(seams, address);
-  const Result<submit_wire::Standing> standing =
-      co_await within(seams.clock, kGreetingPatience, kj::mv(greeting), "connecting to " + address);
-  if (standing && standing->replica == way.replica.id) {
+  kj::Promise<Result<submit_wire::ReplicaState>> greeting = greet_replica(seams, address);
+  const Result<submit_wire::ReplicaState> state =
+      co_await within(seams.clock, kGreetingTimeout, kj::mv(greeting), "connecting to " + address);
+  if (state && state->replica == way.replica.id) {
     way.end = ClientWay::End::kOpen;
     way.text = address + " answers a client";
-  } else if (standing) {
+  } else if (state) {
     way.end = ClientWay::End::kClosed;
     way.text = address + " leads to another replica";
-  } else if (standing.error().code() == ErrorCode::kPermission) {
+  } else if (state.error().code() == ErrorCode::kPermission) {
     way.end = ClientWay::End::kOpen;
     way.text = address + " takes a connection; this certificate may not submit there";
   } else {
     way.end = ClientWay::End::kClosed;
-    way.text = standing.error().text();
+    way.text = state.error().text();
   }
   co_return way;
 }

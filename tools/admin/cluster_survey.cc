@@ -44,7 +44,7 @@ ReplicaFindings count_only_tried(ReplicaFindings found, const ReplicaFindings& f
 }
 
 Task<void> ClusterSurvey::begin() {
-  while (!watch_->has_heard_all()) co_await watch_->when_news();
+  while (!watch_->has_heard_all()) co_await watch_->when_changed();
   first_ = watch_->findings();
   if (!kind_of(journal_).traits().has_nodes && !first_.replicas.empty()) {
     lacks_image_ = co_await lacks_start_image(seams_, journal_);

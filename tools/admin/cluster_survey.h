@@ -20,7 +20,7 @@
 namespace varve {
 
 // A command waits this long for a node to store the record. A disk that hangs shows before that.
-inline constexpr std::chrono::seconds kTestRecordPatience{5};
+inline constexpr std::chrono::seconds kTestRecordTimeout{5};
 
 // Pure. Notes each member as lagging that has not shown since `first` that it stores. `refusal`
 // says why the writer commits no test record; empty: it does.
@@ -40,7 +40,7 @@ class ClusterSurvey {
   // Precondition of both: begin() has resolved.
   const ReplicaFindings& first() const { return first_; }
   ReplicaFindings now() const;
-  kj::Promise<void> when_news() { return watch_->when_news(); }
+  kj::Promise<void> when_changed() { return watch_->when_changed(); }
 
  private:
   Task<void> have_record_committed();

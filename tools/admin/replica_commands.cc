@@ -82,7 +82,7 @@ bool is_unreached(const ReplicaFindings& findings, Uuid leader) {
 
 Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), journal);
-  while (!watch->has_heard_all()) co_await watch->when_news();
+  while (!watch->has_heard_all()) co_await watch->when_changed();
   ReplicaFindings findings = watch->findings();
   std::optional<Error> ended = co_await find_ending(console.seams(), journal, findings);
   if (ended) {
@@ -114,7 +114,7 @@ Task<void> ha_status(Viewer& console, JournalUrl journal, bool as_metrics) {
 Task<void> ha_transfer(Viewer& console, JournalUrl journal, std::string to) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
   while (watch->findings().leader() == nullptr && !watch->has_heard_all())
-    co_await watch->when_news();
+    co_await watch->when_changed();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   std::set<std::string> names = replicas_named(findings, to);
@@ -176,7 +176,7 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
     co_return;
   }
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
-  while (!watch->has_heard_all()) co_await watch->when_news();
+  while (!watch->has_heard_all()) co_await watch->when_changed();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
@@ -200,7 +200,7 @@ Task<void> ha_set_lease(Viewer& console, JournalUrl journal, std::chrono::millis
 
 Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
-  while (!watch->has_heard_all()) co_await watch->when_news();
+  while (!watch->has_heard_all()) co_await watch->when_changed();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr)
@@ -211,7 +211,7 @@ Task<void> ha_checkpoint(Viewer& console, JournalUrl journal) {
 
 Task<void> ha_finalize_upgrade(Viewer& console, JournalUrl journal, bool force) {
   kj::Own<ReplicaSurvey> watch = survey_replicas(console.seams(), std::move(journal));
-  while (!watch->has_heard_all()) co_await watch->when_news();
+  while (!watch->has_heard_all()) co_await watch->when_changed();
   const ReplicaFindings findings = watch->findings();
   const FoundReplica* leader = findings.leader();
   if (leader == nullptr) {
@@ -259,7 +259,7 @@ Task<void> ha_wait_active(Viewer& console, JournalUrl journal, std::chrono::seco
                                                     : fmt::format("{} still leads", other_than)));
       co_return;
     }
-    co_await watch->when_news().exclusiveJoin(clock.after(until - now));
+    co_await watch->when_changed().exclusiveJoin(clock.after(until - now));
   }
 }
 

@@ -37,10 +37,10 @@ class PlannedStop {
     for (const std::string& name : names_)
       if (!take(name, findings)) return fmt::format("no replica and no node has the name {}", name);
     if (auto why = findings.why_no_host_starts()) return why;
-    if (auto why = objection_of_replicas(findings)) return why;
-    if (auto why = objection_of_nodes(findings)) return why;
+    if (auto why = refusal_by_replicas(findings)) return why;
+    if (auto why = refusal_by_nodes(findings)) return why;
     if (findings.leader() == nullptr) return std::nullopt;
-    return stops_leader(findings) ? objection_of_standbys(findings) : objection_of_leader(findings);
+    return stops_leader(findings) ? refusal_by_standbys(findings) : refusal_by_leader(findings);
   }
 
   // Clients must reach whoever leads afterwards, and any standby may win an election. When no
@@ -90,7 +90,7 @@ class PlannedStop {
     return !replicas.empty() || !nodes.empty();
   }
 
-  std::optional<std::string> objection_of_replicas(const ReplicaFindings& findings) {
+  std::optional<std::string> refusal_by_replicas(const ReplicaFindings& findings) {
     if (findings.replicas.empty() && !had_replicas_) {  // nobody writes, or no replica
       if (findings.hearing == 0 && !findings.gone.empty())
         untried_.emplace_back("a write: all replicas have left, and nobody writes");
@@ -110,7 +110,7 @@ class PlannedStop {
   }
 
   // It stays.
-  std::optional<std::string> objection_of_leader(const ReplicaFindings& findings) {
+  std::optional<std::string> refusal_by_leader(const ReplicaFindings& findings) {
     const wire::ReplicaInfo& leader = findings.leader()->info;
     if (!leader.health.write_problem.empty())
       return fmt::format("{} leads, and the journal takes no writes: {}", leader.name,
@@ -123,7 +123,7 @@ class PlannedStop {
                        lives ? "had no answer from the arbiter" : "said nothing");
   }
 
-  std::optional<std::string> objection_of_standbys(const ReplicaFindings& findings) {
+  std::optional<std::string> refusal_by_standbys(const ReplicaFindings& findings) {
     const auto without_stopping = [&](Redundancy all) {
       return without_stopping_nodes(std::move(all), findings);
     };
@@ -157,7 +157,7 @@ class PlannedStop {
     return rest;
   }
 
-  std::optional<std::string> objection_of_nodes(const ReplicaFindings& findings) const {
+  std::optional<std::string> refusal_by_nodes(const ReplicaFindings& findings) const {
     if (!findings.has_members()) return std::nullopt;
     std::optional<std::string> objection = rest_of(findings).why_it_stops();
     if (!objection) return std::nullopt;
@@ -235,12 +235,12 @@ Task<StopVerdict> judge_stop(Seams seams, JournalUrl journal, std::vector<std::s
       objection = stop.objection(findings, ways);
     }
     std::chrono::seconds patience = timeout;
-    if (!findings.lagging.empty()) patience = std::max(patience, kTestRecordPatience);
-    if (stop.awaits_tries()) patience = std::max(patience, kStandbyProofPatience);
+    if (!findings.lagging.empty()) patience = std::max(patience, kTestRecordTimeout);
+    if (stop.awaits_tries()) patience = std::max(patience, kStandbyProofTimeout);
     const std::chrono::nanoseconds rest = began + patience - clock.now();
     const bool is_safe = !objection && stop.has_probed_all();
     if (is_safe || rest.count() <= 0) co_return stop.verdict(std::move(objection), findings);
-    kj::Promise<void> next = asks_replicas ? clock.after(kClientWayPause) : survey.when_news();
+    kj::Promise<void> next = asks_replicas ? clock.after(kClientWayPause) : survey.when_changed();
     co_await next.exclusiveJoin(clock.after(rest));
   }
 }

@@ -23,7 +23,7 @@ namespace varve {
 namespace {
 
 // A replica that fails at the transaction has the reign for a moment.
-constexpr std::chrono::seconds kWriterPatience{3};
+constexpr std::chrono::seconds kWriterTimeout{3};
 
 class SkipRun {
  public:
@@ -98,7 +98,7 @@ class SkipRun {
                                   opened_.journal->lineage()};
     for (const std::string& node : nodes) {
       const Result<void> committed =
-          co_await commit_test_record(console_.seams(), journal, node, kWriterPatience);
+          co_await commit_test_record(console_.seams(), journal, node, kWriterTimeout);
       if (committed) co_return;
     }
     console_.note("if all nodes restart before a replica leads, run this command again");
@@ -173,10 +173,10 @@ class SkipRun {
     if (!replicas_meet_at(url_)) co_return ok();
     Clock& clock = console_.seams().clock;
     kj::Own<ReplicaSurvey> watch = survey_replicas(console_.seams(), url_);
-    while (!watch->has_heard_all()) co_await watch->when_news();
+    while (!watch->has_heard_all()) co_await watch->when_changed();
     // A node that has just started assumes a writer for one election timeout.
     const std::chrono::nanoseconds until =
-        clock.now() + kWriterPatience + lease_of(watch->findings().configuration);
+        clock.now() + kWriterTimeout + lease_of(watch->findings().configuration);
     while (true) {
       const ReplicaFindings findings = watch->findings();
       CO_TRY(check_nobody_has_applied(findings));
@@ -185,7 +185,7 @@ class SkipRun {
       if (clock.now() >= until)
         co_return fail(ErrorCode::kBusy,
                        "nothing was skipped: a writer is alive, so it has applied the whole log");
-      co_await watch->when_news().exclusiveJoin(clock.after(until - clock.now()));
+      co_await watch->when_changed().exclusiveJoin(clock.after(until - clock.now()));
     }
   }
 

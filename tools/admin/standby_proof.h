@@ -16,7 +16,7 @@
 namespace varve {
 
 // A command waits for so long until a replica has tried its nodes and its arbiter again.
-inline constexpr std::chrono::seconds kStandbyProofPatience = kBallotLook + kWriterTryInterval;
+inline constexpr std::chrono::seconds kStandbyProofTimeout = kBallotLook + kWriterTryInterval;
 
 class StandbyProof {
  public:

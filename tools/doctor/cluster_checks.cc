@@ -101,7 +101,7 @@ Task<void> check_directory_journal(Seams seams, JournalUrl journal, const FoundR
 
 // What `varve doctor` finds out about a passive store.
 
-constexpr std::chrono::seconds kStoreCheckPatience{30};
+constexpr std::chrono::seconds kStoreCheckTimeout{30};
 
 Task<Result<std::vector<std::string>>> stall_risks_of(Seams seams, StoreAddress address) {
   Result<kj::Own<AsyncStore>> store = co_await open_store(seams, address);
@@ -115,7 +115,7 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
   const std::string subject = to_string(address);
   StoreFitness fitness(seams, address);
   const Result<void> examined =
-      co_await within<void>(seams.clock, kStoreCheckPatience, fitness.examine(), "racing creates");
+      co_await within<void>(seams.clock, kStoreCheckTimeout, fitness.examine(), "racing creates");
   const std::vector<std::string> problems = fitness.problems();
   for (const std::string& problem : problems)
     diagnosis.problem("store", subject, problem,
@@ -132,7 +132,7 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
         "it has passed each test of conditional writes; no probe shows whether it syncs");
 
   const Result<std::vector<std::string>> risks = co_await within<std::vector<std::string>>(
-      seams.clock, kStoreCheckPatience, stall_risks_of(seams, address), "asking for its servers");
+      seams.clock, kStoreCheckTimeout, stall_risks_of(seams, address), "asking for its servers");
   if (!risks) {
     diagnosis.unknown("store layout", subject, risks.error().text());
     co_return;
@@ -144,7 +144,7 @@ Task<void> check_passive_store(Seams seams, StoreAddress address, Diagnosis& dia
 
 using Microseconds = Diagnosis::Duration;
 
-constexpr std::chrono::seconds kCatchUpPatience{3};
+constexpr std::chrono::seconds kCatchUpTimeout{3};
 
 // Gathers the facts, and leaves their judgement to judge_cluster().
 class ClusterCheck {
@@ -201,7 +201,7 @@ class ClusterCheck {
       state_.found = survey.now();
       const std::chrono::seconds patience = note_standbys(proof);
       if (seams_.clock.now() - began >= patience) break;
-      co_await survey.when_news().exclusiveJoin(seams_.clock.after(kCatchUpPatience));
+      co_await survey.when_changed().exclusiveJoin(seams_.clock.after(kCatchUpTimeout));
     }
     state_.ways = co_await try_client_ways(seams_, state_.found.replicas);
   }
@@ -210,15 +210,15 @@ class ClusterCheck {
   std::chrono::seconds note_standbys(StandbyProof& proof) {
     const ReplicaFindings& found = state_.found;
     std::chrono::seconds patience{0};
-    if (found.hearing > 0 && !found.lagging.empty()) patience = kTestRecordPatience;
+    if (found.hearing > 0 && !found.lagging.empty()) patience = kTestRecordTimeout;
     state_.standbys.clear();
     if (found.leader() == nullptr) return patience;
     for (const FoundReplica& replica : found.replicas) {
       if (replica.info.role != wire::ReplicaRole::kStandby) continue;
       const StandbyProof::Verdict verdict = proof.judge(found, replica, found.redundancy());
-      if (verdict.end == StandbyProof::End::kAwaited) patience = kStandbyProofPatience;
+      if (verdict.end == StandbyProof::End::kAwaited) patience = kStandbyProofTimeout;
       if (verdict.end < StandbyProof::End::kAwaited)
-        patience = std::max(patience, kCatchUpPatience);
+        patience = std::max(patience, kCatchUpTimeout);
       state_.standbys.emplace_back(replica.info.name, verdict);
     }
     return patience;

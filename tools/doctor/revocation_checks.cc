@@ -13,7 +13,7 @@
 namespace varve {
 namespace {
 
-constexpr std::chrono::seconds kTrustPatience{5};
+constexpr std::chrono::seconds kTrustTimeout{5};
 constexpr char kRevocation[] = "revocation";
 constexpr char kCopyAuthorities[] =
     "give it the newest authorities.pem: \"A key is lost or stolen\" in operating/failures.md";
@@ -67,7 +67,7 @@ Task<TrustSurvey> survey_trust(Seams seams, std::vector<ServerTrust> servers) {
   for (ServerTrust& server : survey.servers) {
     const std::string doing = "asking " + server.address;
     kj::Promise<Result<Trust>> asking = tls->trust_of(server.address);
-    server.trust = co_await within(seams.clock, kTrustPatience, kj::mv(asking), doing);
+    server.trust = co_await within(seams.clock, kTrustTimeout, kj::mv(asking), doing);
   }
   co_return survey;
 }

@@ -51,11 +51,11 @@ std::string some_names(std::vector<std::string> names) {
 }
 
 Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
-                                             bool is_of_rights) {
+                                             bool is_for_permissions) {
   std::vector<std::string> names;
   std::set<std::string> seen;
   for (const std::string& typed : words) {
-    const std::string prefix = is_of_rights && typed.starts_with(kBelow) ? kBelow : "";
+    const std::string prefix = is_for_permissions && typed.starts_with(kBelow) ? kBelow : "";
     const Result<HostPort> host = typed_host(typed.substr(prefix.size()));
     if (!host || host->port != 0)
       return fail(ErrorCode::kInvalidArgument,

@@ -21,7 +21,7 @@ std::string some_names(std::vector<std::string> names);
 
 // DNS names without ports, each one once. In a list of rights a name may begin with kBelow.
 Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
-                                             bool is_of_rights = false);
+                                             bool is_for_permissions = false);
 // Appends the typed hosts to `all`, each with a port.
 Result<void> add_typed_hosts(const std::vector<std::string>& words, std::vector<HostPort>& all);
 

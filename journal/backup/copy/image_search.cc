@@ -44,7 +44,7 @@ Task<Votes> ask_for_votes(Seams seams, JournalUrl url, TxId txid) {
       votes.push_back(std::move(replica.info));
     const bool waits = is_undecided(txid, votes) && seams.clock.now() < until;
     if (survey->has_heard_all() && !waits) co_return votes;
-    co_await survey->when_news();
+    co_await survey->when_changed();
   }
 }
 

@@ -250,9 +250,9 @@ Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferO
     const ErrorCode code = written.error().code();
     if (code == ErrorCode::kLocked)
       co_return fail(written.error().within("stop the program that uses the journal first"));
-    const bool has_rival = code == ErrorCode::kFenced || code == ErrorCode::kBusy ||
+    const bool has_other_candidate = code == ErrorCode::kFenced || code == ErrorCode::kBusy ||
                            code == ErrorCode::kOutcomeUnknown;
-    if (!has_rival) co_return fail(written.error().within("the journal may still be open"));
+    if (!has_other_candidate) co_return fail(written.error().within("the journal may still be open"));
     if (attempt == kClosingAttempts)
       co_return fail(written.error().within(
           "the journal may still be open; if your program calls lead(), stop that program first"));

@@ -83,13 +83,13 @@ class ChangingSource {
     search.is_needed = false;
     const Result<SourceImage> newer = co_await newest_good_image(seams_, fenced, search);
     if (!newer) co_return ok();  // the target has the image that its log needs
-    has_got_newer_image_ = begins_anew_ = true;
+    has_got_newer_image_ = begins_again_ = true;
     co_return fail(ErrorCode::kBusy, "the source has got a newer image");
   }
 
   // True: a checkpoint may have caused the failure, so the move deserves another attempt.
   Task<bool> may_have_caused(Error failure) {
-    if (std::exchange(begins_anew_, false)) co_return true;
+    if (std::exchange(begins_again_, false)) co_return true;
     if (is_locked() || !race_.allows_another_attempt(failure, start_)) co_return false;
     UnheardWork unheard;
     const auto described = co_await kind_of(move_.from).describe(seams_, move_.from, unheard);
@@ -106,7 +106,7 @@ class ChangingSource {
   TxId start_;   // of the source's log, after the last failure
   TxId judged_;  // the newest image that the target has got, or that was passed over
   bool has_got_newer_image_ = false;
-  bool begins_anew_ = false;
+  bool begins_again_ = false;
 };
 
 // A purge may leave the epoch of the last purged frame unknown, but a node refuses a start in epoch

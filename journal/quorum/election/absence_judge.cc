@@ -43,7 +43,7 @@ bool AbsenceJudge::awaits_learner(const Configuration& configuration) const {
 }
 
 bool AbsenceJudge::is_silent(const std::string& address) const {
-  return aids_ != nullptr && aids_->is_silent(address);
+  return probes_ != nullptr && probes_->is_silent(address);
 }
 
 }  // namespace varve

@@ -35,9 +35,9 @@ class AbsenceJudge {
     bool is_promised_to_another = false;
   };
 
-  // `aids` may be null.
-  AbsenceJudge(const Clock& clock, const ElectionAids* aids)
-      : clock_(clock), aids_(aids), began_(clock.now()) {}
+  // `probes` may be null.
+  AbsenceJudge(const Clock& clock, const VoterProbes* probes)
+      : clock_(clock), probes_(probes), began_(clock.now()) {}
 
   // The first query of the member's copy (look_at_any_lineage()) has ended, with or without
   // success.
@@ -60,7 +60,7 @@ class AbsenceJudge {
   bool is_silent(const std::string& address) const;
 
   const Clock& clock_;
-  const ElectionAids* aids_;
+  const VoterProbes* probes_;
   const std::chrono::nanoseconds began_;
   std::optional<std::chrono::nanoseconds> first_promise_at_;
   std::set<std::string> looked_at_;  // addresses

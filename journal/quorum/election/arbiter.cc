@@ -165,7 +165,7 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
   if (is_new && !next.problem.empty())
     seams_.log(LogLevel::kWarning, fmt::format("journal {}: {}", journal_.name, next.problem));
   view_ = std::move(next);
-  news_.raise();
+  changed_.raise();
 }
 
 std::string Arbiter::problem_of(const Ballot& ballot, const BallotFinding& found) const {
@@ -203,10 +203,10 @@ Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
     look_is_due_ = true;  // the request may have taken effect
     hurry_.raise();
   }
-  news_.raise();
+  changed_.raise();
   co_await seams_.clock.after(kAskArbiterAgain);
   asking_.erase(std::pair(ballot.id, disk));
-  news_.raise();
+  changed_.raise();
 }
 
 Task<Result<BallotFinding>> Arbiter::decide(Ballot ballot, Uuid disk) {

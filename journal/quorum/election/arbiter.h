@@ -60,7 +60,7 @@ class Arbiter {
   // The last verdict that ask_for() has won.
   const BallotVerdict& verdict() const { return verdict_; }
   // Resolves when view() or verdict() has changed, or a request may be made again.
-  kj::Promise<void> when_news() { return news_.wait(); }
+  kj::Promise<void> when_changed() { return changed_.wait(); }
 
   // Begins to request a verdict for `disk`, unless such a request is running or cannot succeed.
   // Precondition: the disk has stored a record that lets it win (R57).
@@ -109,7 +109,7 @@ class Arbiter {
   RecurringFailure failure_;  // of the calls to the store
   BallotVerdict verdict_;
   Signal hurry_;
-  Signal news_;
+  Signal changed_;
   Tasks tasks_;  // destroyed first
 };
 

@@ -43,7 +43,7 @@ class Attempt {
         options_(options),
         above_(above),
         writer_(seams.random.uuid()),
-        absence_(seams.clock, candidate.claim.aids) {}
+        absence_(seams.clock, candidate.claim.probes) {}
 
   // kFenced: a promise above this attempt's epoch made a majority impossible; highest_promised()
   // says how high.
@@ -75,7 +75,7 @@ class Attempt {
       if (candidate_.arbiter == nullptr)
         co_await changed(patience.step());
       else
-        co_await changed(kPartnerStep).exclusiveJoin(candidate_.arbiter->when_news());
+        co_await changed(kPartnerStep).exclusiveJoin(candidate_.arbiter->when_changed());
     }
   }
 
@@ -111,9 +111,9 @@ class Attempt {
   Task<void> converse(std::string address) {
     // Its small answers may pass, and then the frames of its log would not. A claim with
     // force has no other candidate behind it, and tries that node in the end.
-    const ElectionAids* aids = candidate_.claim.aids;
+    const VoterProbes* probes = candidate_.claim.probes;
     const auto until = seams_.clock.now() + kAvoidAtMost;
-    while (aids != nullptr && aids->avoids(address) &&
+    while (probes != nullptr && probes->avoids(address) &&
            (!candidate_.claim.force || seams_.clock.now() < until))
       co_await seams_.clock.after(options_.retry);
     while (true) {
@@ -162,9 +162,9 @@ class Attempt {
       co_await changed(options_.node_patience);
     }
     // If this attempt fails, a late promise would end the winner's reign (protocol R72).
-    const ElectionAids* aids = candidate_.claim.aids;
+    const VoterProbes* probes = candidate_.claim.probes;
     const auto until = seams_.clock.now() + kForQuickVoters;
-    while (aids != nullptr && aids->is_slow(address) && seams_.clock.now() < until)
+    while (probes != nullptr && probes->is_slow(address) && seams_.clock.now() < until)
       co_await seams_.clock.after(options_.retry);
     CHECK(majority_ > 0 && answered_ >= majority_, answered_, majority_);  // R8
     CHECK(!connections_.contains(address), address);  // each member promises once
@@ -255,8 +255,8 @@ class Attempt {
     CHECK(promised_.empty() && refused_.empty() && being_promised_ == 0, promised_.size());
     majority_ = majority;
     answered_ = answered;
-    if (const ElectionAids* aids = candidate_.claim.aids)
-      reported_ = ReportedCommits(aids->replicas());
+    if (const VoterProbes* probes = candidate_.claim.probes)
+      reported_ = ReportedCommits(probes->replicas());
     if (!candidate_.claim.force) promises_due_ = seams_.clock.now() + options_.node_patience;
     // Two candidates at the same time must not choose the same epoch: a node that promised it to
     // the loser would refuse the winner for its whole reign.
@@ -317,7 +317,7 @@ class Attempt {
     for (const auto& [address, problem] : problems_)
       text += fmt::format(" {}: {};", address,
                           problem.empty() && seen_.contains(address)
-                              ? standing_text(seen_.at(address).state)
+                              ? position_text(seen_.at(address).state)
                               : problem);
     if (candidate_.arbiter != nullptr && !candidate_.arbiter->view().ballot.is_nil())
       text += " " + candidate_.arbiter->view().problem;

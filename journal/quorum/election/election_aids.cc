@@ -62,7 +62,7 @@ std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach) {
   return std::min<std::chrono::nanoseconds>(reach.usual, kRoundTripMax);
 }
 
-std::vector<ElectionAids::Voter> ElectionAids::voters() const {
+std::vector<VoterProbes::Voter> VoterProbes::voters() const {
   std::vector<Voter> voters;
   std::uint64_t bit = 1;
   for (const Member& member : links_.configuration().members) {
@@ -74,19 +74,19 @@ std::vector<ElectionAids::Voter> ElectionAids::voters() const {
   return voters;
 }
 
-std::vector<wire::ReplicaInfo> ElectionAids::replicas() const {
+std::vector<wire::ReplicaInfo> VoterProbes::replicas() const {
   return links_.replicas();
 }
 
-const std::shared_ptr<Arbiter>& ElectionAids::arbiter() const {
+const std::shared_ptr<Arbiter>& VoterProbes::arbiter() const {
   return links_.arbiter();
 }
 
-wire::ArbiterView ElectionAids::arbiter_view() const {
+wire::ArbiterView VoterProbes::arbiter_view() const {
   return arbiter() == nullptr ? wire::ArbiterView() : arbiter()->view();
 }
 
-std::vector<wire::ReplicaInfo> ElectionAids::standbys() const {
+std::vector<wire::ReplicaInfo> VoterProbes::standbys() const {
   std::vector<wire::ReplicaInfo> standbys = links_.replicas();
   std::erase_if(standbys, [this](const wire::ReplicaInfo& replica) {
     return replica.role != wire::ReplicaRole::kStandby ||
@@ -95,7 +95,7 @@ std::vector<wire::ReplicaInfo> ElectionAids::standbys() const {
   return standbys;
 }
 
-wire::Reach ElectionAids::reach() const {
+wire::Reach VoterProbes::reach() const {
   std::vector<std::chrono::nanoseconds> usual;
   std::vector<std::chrono::nanoseconds> worst;
   std::uint64_t reached = 0;
@@ -109,31 +109,31 @@ wire::Reach ElectionAids::reach() const {
   return {time_of(majority, std::move(usual)), time_of(majority, std::move(worst)), reached};
 }
 
-kj::Own<NodeConnection> ElectionAids::take_connection(const std::string& address) {
+kj::Own<NodeConnection> VoterProbes::take_connection(const std::string& address) {
   ElectionLink* link = links_.find(address);
   return link == nullptr ? kj::Own<NodeConnection>() : link->probe().take_connection();
 }
 
-bool ElectionAids::avoids(const std::string& address) const {
+bool VoterProbes::avoids(const std::string& address) const {
   ElectionLink* link = links_.find(address);
   return link != nullptr && !link->probe().passes() &&
          could_commit_with(reach().voters, arbiter_view(), links_.configuration());
 }
 
-bool ElectionAids::is_silent(const std::string& address) const {
+bool VoterProbes::is_silent(const std::string& address) const {
   ElectionLink* link = links_.find(address);
   return link != nullptr &&
          (!link->probe().passes() ||
           link->heard_within(report_interval(links_.lease()) + kReportIsLate) == nullptr);
 }
 
-bool ElectionAids::is_slow(const std::string& address) const {
+bool VoterProbes::is_slow(const std::string& address) const {
   ElectionLink* link = links_.find(address);
   return link != nullptr &&
          link->probe().usual() > kFarSlower * kQuickestCommit + 3 * reach().usual;
 }
 
-bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
+bool VoterProbes::is_cut_off(const std::vector<std::string>& owing) {
   if (!replaceable_) return false;
   // Voters that pass their probes and still owe the frame have slow disks. They would delay any
   // other writer too.
@@ -151,7 +151,7 @@ bool ElectionAids::is_cut_off(const std::vector<std::string>& owing) {
 
 // The reports of the standbys may be lost too. So the leader judges by the last ones that it
 // saw. Its silence has an end, because all hosts may have the same fault.
-bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
+bool VoterProbes::must_let_standby_try(Epoch epoch, bool is_heard) {
   const std::chrono::nanoseconds now = clock_.now();
   const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
   const auto follows = [](const auto& one) { return one.role != wire::ReplicaRole::kActive; };
@@ -171,7 +171,7 @@ bool ElectionAids::must_let_standby_try(Epoch epoch, bool is_heard) {
 
 // A voter's higher promise ends the term (R14). A writer that is cut off sends no heartbeats, and
 // so gets no refusal. Such a writer learns of the promise from the voters' reports instead.
-std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
+std::optional<Error> VoterProbes::fence_above(Epoch epoch) const {
   for (const Voter& voter : voters()) {
     const wire::RollCall* said =
         links_.find(voter.member->address)->heard_within(std::chrono::nanoseconds::max());
@@ -191,7 +191,7 @@ std::optional<Error> ElectionAids::fence_above(Epoch epoch) const {
   return std::nullopt;
 }
 
-std::optional<Error> ElectionAids::reason_to_give_way(Epoch epoch,
+std::optional<Error> VoterProbes::reason_to_give_way(Epoch epoch,
                                                       std::chrono::nanoseconds usual_wait) {
   if (auto fenced = fence_above(epoch)) return fenced;
   const Configuration& configuration = links_.configuration();
@@ -214,7 +214,7 @@ std::optional<Error> ElectionAids::reason_to_give_way(Epoch epoch,
 
 // The standby may find its own voters full, and give the lead back. So this happens only once a
 // minute.
-std::optional<Error> ElectionAids::reason_to_give_way_for_room(
+std::optional<Error> VoterProbes::reason_to_give_way_for_room(
     Epoch epoch, const std::vector<std::string>& full) {
   const auto since = std::exchange(others_have_room_since_, std::nullopt).value_or(clock_.now());
   if (full.empty() || !replaceable_ || clock_.now() < keeps_lead_until_) return std::nullopt;

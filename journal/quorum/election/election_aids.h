@@ -42,10 +42,10 @@ bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
 // delays and timeouts grow with this value, and a broken link must not make them endless.
 std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach);
 
-class ElectionAids {
+class VoterProbes {
  public:
   // `clock` and `links` must outlive this object.
-  ElectionAids(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
+  VoterProbes(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
 
   // Sets whether the standbys would elect another leader now. If not, this leader does not step
   // down for a better connected standby.

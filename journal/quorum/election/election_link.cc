@@ -24,12 +24,12 @@ constexpr std::chrono::nanoseconds kWriterTryAgeMax = std::chrono::minutes(10);
 }  // namespace
 
 ElectionLink::ElectionLink(Seams seams, const JournalIdentity& journal, std::string address,
-                           ElectionVoice& voice, const ReplicaLinks& links,
+                           ElectionCallbacks& voice, const ReplicaLinks& links,
                            std::function<void()> on_news, NodeProbe::IsStranger is_stranger)
     : seams_(seams),
       journal_(journal),
       address_(std::move(address)),
-      voice_(voice),
+      callbacks_(voice),
       links_(links),
       on_news_(std::move(on_news)),
       is_stranger_(std::move(is_stranger)),
@@ -72,7 +72,7 @@ Task<void> ElectionLink::run() {
 
 // Resolves when the connection has ended, or none came about.
 Task<Error> ElectionLink::connect() {
-  wire::Open open = wire::Open::of(journal_, voice_.self());
+  wire::Open open = wire::Open::of(journal_, callbacks_.self());
   const std::chrono::nanoseconds timeout = patience_under(links_.lease());
   auto opened = co_await open_connection(seams_, address_, std::move(open), timeout);
   if (!opened) co_return opened.error();
@@ -155,11 +155,11 @@ Result<void> ElectionLink::take(StreamChannel& channel, const StreamMessage& mes
   if (message.head.stream_kind() == StreamKind::kRequest) {
     ASSIGN_OR_RETURN(wire::Request request, wire::decode_request(message.control()));
     if (auto* transfer = std::get_if<wire::TransferRequest>(&request)) {
-      answers_.add(answer(channel, message.head.number, voice_.transfer(std::move(transfer->to))));
+      answers_.add(answer(channel, message.head.number, callbacks_.transfer(std::move(transfer->to))));
       return ok();
     }
     if (const auto* order = std::get_if<wire::ReplicaOrder>(&request)) {
-      answers_.add(answer(channel, message.head.number, voice_.obey(*order)));
+      answers_.add(answer(channel, message.head.number, callbacks_.obey(*order)));
       return ok();
     }
   }
@@ -184,7 +184,7 @@ Task<Error> ElectionLink::tell_all(StreamChannel& channel) {
   while (true) {
     co_await tell_.wait().exclusiveJoin(
         at_tick_within(seams_.clock, report_interval(links_.lease())));
-    channel.send(control_head(StreamKind::kReplica), wire::encode(voice_.self()));
+    channel.send(control_head(StreamKind::kReplica), wire::encode(callbacks_.self()));
     co_await channel.when_unsent_below(kUntoldBytesMax);
   }
 }

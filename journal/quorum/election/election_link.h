@@ -49,7 +49,7 @@ class ElectionLink {
   // `on_news` is called when the member has said something. The journal, the voice and the
   // links outlive this link.
   ElectionLink(Seams seams, const JournalIdentity& journal, std::string address,
-               ElectionVoice& voice, const ReplicaLinks& links, std::function<void()> on_news,
+               ElectionCallbacks& voice, const ReplicaLinks& links, std::function<void()> on_news,
                NodeProbe::IsStranger is_stranger);
   ~ElectionLink() noexcept(false) {}
   KJ_DISALLOW_COPY(ElectionLink);
@@ -79,7 +79,7 @@ class ElectionLink {
   Seams seams_;
   const JournalIdentity& journal_;
   const std::string address_;
-  ElectionVoice& voice_;
+  ElectionCallbacks& callbacks_;
   const ReplicaLinks& links_;
   const std::function<void()> on_news_;
   const NodeProbe::IsStranger is_stranger_;

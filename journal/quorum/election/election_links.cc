@@ -20,9 +20,9 @@ constexpr std::chrono::nanoseconds kEver = std::chrono::nanoseconds::max();
 }  // namespace
 
 ElectionLinks::ElectionLinks(Seams seams, JournalIdentity journal,
-                             std::vector<std::string> addresses, ElectionVoice& voice,
+                             std::vector<std::string> addresses, ElectionCallbacks& voice,
                              std::shared_ptr<Arbiter> arbiter)
-    : seams_(seams), journal_(std::move(journal)), voice_(voice), arbiter_(std::move(arbiter)) {
+    : seams_(seams), journal_(std::move(journal)), callbacks_(voice), arbiter_(std::move(arbiter)) {
   for (const std::string& address : addresses) add_link(address);
   if (arbiter_ != nullptr) tasks_.add(pass_on_arbiter());
 }
@@ -33,12 +33,12 @@ void ElectionLinks::add_link(const std::string& address) {
   };
   // A new link asks at once how this replica is, which looks at all links.
   links_.push_back(kj::heap<ElectionLink>(
-      seams_, journal_, address, voice_, *this, [this] { on_news(); }, is_stranger));
+      seams_, journal_, address, callbacks_, *this, [this] { on_news(); }, is_stranger));
 }
 
 Task<void> ElectionLinks::pass_on_arbiter() {
   while (true) {
-    co_await arbiter_->when_news();
+    co_await arbiter_->when_changed();
     tell();
     news_.raise();
   }
@@ -49,9 +49,9 @@ void ElectionLinks::tell() {
 }
 
 void ElectionLinks::describe(wire::ReplicaInfo& self) const {
-  self.reach = aids_.reach();
+  self.reach = probes_.reach();
   self.told_us = seams_.clock.now() / std::chrono::microseconds(1);
-  if (aids_.gave_way(self.epoch)) self.released = true;
+  if (probes_.gave_way(self.epoch)) self.released = true;
   if (arbiter_ != nullptr) self.arbiter = arbiter_->view();
   Tries tried = tries();
   self.readiness.as_writer = tried.verdict;

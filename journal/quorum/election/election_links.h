@@ -30,14 +30,14 @@ class ElectionLinks final : public ReplicaLinks {
   // `addresses`: of some members, which name the others. The voice outlives the links.
   // `arbiter` may be null.
   ElectionLinks(Seams seams, JournalIdentity journal, std::vector<std::string> addresses,
-                ElectionVoice& voice, std::shared_ptr<Arbiter> arbiter = nullptr);
+                ElectionCallbacks& voice, std::shared_ptr<Arbiter> arbiter = nullptr);
   ~ElectionLinks() noexcept(false) override {}
   KJ_DISALLOW_COPY(ElectionLinks);
 
   // Tells all members at once how this replica is. They hear it every tenth of a second anyway.
   void tell() override;
   // Resolves when a member has said something.
-  kj::Promise<void> when_news() override { return news_.wait(); }
+  kj::Promise<void> when_changed() override { return news_.wait(); }
 
   // A majority of the voters has said just now that it takes no writer for alive (protocol R33).
   // One voter of a pair is enough when the other says nothing, and the ballot may be won (R58).
@@ -56,19 +56,19 @@ class ElectionLinks final : public ReplicaLinks {
   ElectionPause pause() const override {
     return {members_.paused_at.value, members_.pause_seconds};
   }
-  void complete(WriterClaim& claim) const override { claim.aids = &aids_; }
+  void complete(WriterClaim& claim) const override { claim.probes = &probes_; }
   void describe(wire::ReplicaInfo& self) const override;
   std::optional<Error> refusal() const override;
   void report(Status& status) const override;
   bool could_commit(const wire::ReplicaInfo& replica) const override {
     return reaches_majority(replica.reach, replica.arbiter, members_);
   }
-  void set_replaceable(bool replaceable) override { aids_.set_replaceable(replaceable); }
+  void set_replaceable(bool replaceable) override { probes_.set_replaceable(replaceable); }
   // Null when no member has that address.
   ElectionLink* find(const std::string& address);
   const std::shared_ptr<Arbiter>& arbiter() const { return arbiter_; }
 
-  std::chrono::nanoseconds round_trip() const override { return bounded_round_trip(aids_.reach()); }
+  std::chrono::nanoseconds round_trip() const override { return bounded_round_trip(probes_.reach()); }
   std::chrono::nanoseconds lease() const override { return lease_of(members_); }
   std::string_view meeting_place() const override { return "the journal nodes"; }
 
@@ -95,13 +95,13 @@ class ElectionLinks final : public ReplicaLinks {
 
   Seams seams_;
   const JournalIdentity journal_;
-  ElectionVoice& voice_;
+  ElectionCallbacks& callbacks_;
   const std::shared_ptr<Arbiter> arbiter_;
   std::string encoded_members_;  // the newest configuration that a node reports now
   Configuration members_;        // the same, decoded
   NewestMembers committed_;      // the newest one that a node has ever reported as committed
   std::vector<kj::Own<ElectionLink>> links_;
-  mutable ElectionAids aids_{seams_.clock, *this};  // the writer changes it
+  mutable VoterProbes probes_{seams_.clock, *this};  // the writer changes it
   Signal news_;
   Tasks tasks_;  // destroyed first
 };

@@ -14,7 +14,7 @@ constexpr std::size_t kProbesKept = 5;
 constexpr std::chrono::nanoseconds kProbePause = std::chrono::milliseconds(600);
 constexpr std::chrono::nanoseconds kProbeStep = std::chrono::milliseconds(20);
 constexpr std::chrono::nanoseconds kProbeSlack = std::chrono::milliseconds(100);
-constexpr std::chrono::nanoseconds kProbePatience = std::chrono::seconds(2);
+constexpr std::chrono::nanoseconds kProbeTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -59,7 +59,7 @@ Task<void> NodeProbe::run() {
     count();
     if (answered) answered_in_ = waited_;
     failed_ = !answered;
-    if (answered || waited_ >= kProbePatience) times_.push_back(waited_);
+    if (answered || waited_ >= kProbeTimeout) times_.push_back(waited_);
     if (times_.size() > kProbesKept) times_.pop_front();
     waited_ = std::chrono::nanoseconds(0);
     co_await hurry_.wait().exclusiveJoin(at_tick_within(seams_.clock, kProbePause));
@@ -87,7 +87,7 @@ Task<bool> NodeProbe::probe() {
 }
 
 Task<bool> NodeProbe::count_until_given_up() {
-  while (waited_ < kProbePatience) {
+  while (waited_ < kProbeTimeout) {
     co_await seams_.clock.after(kProbeStep);
     count();
   }

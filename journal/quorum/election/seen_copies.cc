@@ -61,7 +61,7 @@ bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>&
   return willing < std::max(majority, voters / 2 + 1);
 }
 
-std::string standing_text(const wire::CopyState& state) {
+std::string position_text(const wire::CopyState& state) {
   const LogPosition end = state.end();
   if (!state.tail_certain)
     return fmt::format(

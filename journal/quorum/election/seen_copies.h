@@ -43,6 +43,6 @@ bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>&
                                 std::size_t majority);
 
 // For people: where the log of a member that has promised ends, and why that may not be enough.
-std::string standing_text(const wire::CopyState& state);
+std::string position_text(const wire::CopyState& state);
 
 }  // namespace varve

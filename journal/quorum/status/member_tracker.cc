@@ -11,7 +11,7 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::nanoseconds kWhoIsMemberInterval = std::chrono::seconds(1);
-constexpr std::chrono::nanoseconds kWhoIsMemberPatience = std::chrono::seconds(2);
+constexpr std::chrono::nanoseconds kWhoIsMemberTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -53,7 +53,7 @@ Task<void> MemberTracker::ask_for_ever() {
   if (given_.namespace_id.is_nil()) {
     ReplicaWatch watch(seams_, given_, WatchFor::kLeader);
     while (given_.namespace_id.is_nil()) {
-      co_await watch.when_news();
+      co_await watch.when_changed();
       if (const ReplicaFindings found = watch.findings(); found.is_certain)
         keep_to(found.namespace_id);
     }
@@ -74,7 +74,7 @@ Task<void> MemberTracker::ask_for_ever() {
 Task<bool> MemberTracker::ask(std::string address) {
   kj::Own<NodeConnection>& connection = connections_[address];
   const Result<wire::CopyState> state =
-      co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberPatience);
+      co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberTimeout);
   // The first question names no journal, because the lineage is not known yet.
   if (state && state->namespace_id != given_.namespace_id) {
     connection = nullptr;

@@ -36,7 +36,7 @@ class ReplicaWatch {
   KJ_DISALLOW_COPY(ReplicaWatch);
 
   // Resolves when a node has answered, or has failed to.
-  kj::Promise<void> when_news() { return news_.wait(); }
+  kj::Promise<void> when_changed() { return news_.wait(); }
   // Each node has answered, or has failed to.
   bool has_heard_all() const;
   // By what each node said last.

@@ -37,7 +37,7 @@ Task<void> BallotKeeper::run() {
     const std::chrono::nanoseconds before = std::exchange(looked, seams_.clock.now());
     look(std::min(looked - before, kKeeperStep));
     kj::Promise<void> news = wake_.wait().exclusiveJoin(at_tick_within(seams_.clock, kKeeperStep));
-    if (arbiter_ != nullptr) news = news.exclusiveJoin(arbiter_->when_news());
+    if (arbiter_ != nullptr) news = news.exclusiveJoin(arbiter_->when_changed());
     co_await kj::mv(news);
   }
 }

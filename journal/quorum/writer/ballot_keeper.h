@@ -24,7 +24,7 @@
 namespace varve {
 
 class Arbiter;
-class ElectionAids;
+class VoterProbes;
 
 class BallotKeeper {
  public:

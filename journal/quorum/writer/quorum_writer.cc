@@ -108,7 +108,7 @@ kj::Promise<Result<void>> QuorumWriter::raise_level(std::uint32_t level) {
 }
 
 bool QuorumWriter::avoids(const std::string& address) const {
-  return options_.aids != nullptr && options_.aids->avoids(address);
+  return options_.probes != nullptr && options_.probes->avoids(address);
 }
 
 std::optional<std::string> QuorumWriter::relay_source_for(Uuid disk, std::uint64_t attempt) const {
@@ -307,7 +307,7 @@ Task<void> QuorumWriter::watch() {
       help_late_frame();
     }
     if (is_arriving) patience.renew();
-    if (options_.aids != nullptr && !over_) heed_election();
+    if (options_.probes != nullptr && !over_) heed_election();
     if (members_.majority_is_lost() && !keeper_.could_go_alone(TxId{0})) {
       end_reign(Error(ErrorCode::kIo,
                       "a majority of the voters is lost for good: bring their disks back"));
@@ -333,15 +333,15 @@ void QuorumWriter::help_late_frame() {
 
 // Protocol R69 and R70.
 void QuorumWriter::heed_election() {
-  if (auto why = options_.aids->reason_to_give_way(epoch(), commits_.usual_wait()))
+  if (auto why = options_.probes->reason_to_give_way(epoch(), commits_.usual_wait()))
     return end_reign(*std::move(why));
   const auto full = want_of_room() ? members_.room().full : std::vector<std::string>();
-  if (auto why = options_.aids->reason_to_give_way_for_room(epoch(), full))
+  if (auto why = options_.probes->reason_to_give_way_for_room(epoch(), full))
     return end_reign(*std::move(why));
   const bool is_heard = seams_.clock.since_boot() - members_.heard_by_majority() < lease() / 2;
   // A large frame fills the links, so the probes fail although large packets arrive.
   const bool is_arriving = members_.is_arriving(commits_.awaited());
-  if (options_.aids->must_let_standby_try(epoch(), is_heard && !is_arriving)) {
+  if (options_.probes->must_let_standby_try(epoch(), is_heard && !is_arriving)) {
     silent_behind_ = committed_.txid;
     if (!std::exchange(said_cut_off_, true))
       seams_.log(LogLevel::kWarning,
@@ -352,7 +352,7 @@ void QuorumWriter::heed_election() {
   }
   const TxId awaited = commits_.awaited();
   if (commits_.waited().count() == 0 || is_arriving || keeper_.could_go_alone(awaited) ||
-      !options_.aids->is_cut_off(members_.owing(awaited))) {
+      !options_.probes->is_cut_off(members_.owing(awaited))) {
     if (std::exchange(silent_behind_, std::nullopt)) members_.wake();
     return;
   }

@@ -147,7 +147,7 @@ struct QuorumWriterOptions {
   std::chrono::milliseconds lease{0};  // that the journal shall have; 0: any
   // Hears of each configuration when it is committed.
   std::function<void(Epoch, const Configuration&)> on_members;
-  ElectionAids* aids = nullptr;  // of a replica that elects
+  VoterProbes* probes = nullptr;  // of a replica that elects
   Arbiter* arbiter = nullptr;    // null: the options name none
   bool is_command = false;       // see WriterClaim
 };

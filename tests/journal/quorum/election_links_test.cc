@@ -18,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using ::testing::ElementsAre;
 
-struct Bystander final : ElectionVoice {
+struct Bystander final : ElectionCallbacks {
   wire::ReplicaInfo self() const override {
     return {.id = {7, 7}, .name = "bystander", .version = release};
   }

@@ -22,7 +22,7 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
 
   // As for a process with many clients.
   void use_dial_turns() { turns_.emplace(); }
-  DialTurns* dial_turns() override { return turns_ ? &*turns_ : nullptr; }
+  DialLimiter* dial_turns() override { return turns_ ? &*turns_ : nullptr; }
 
   // With these, connect() looks the host's name up first. An address is the name of a host here.
   void set_known_addresses(std::unique_ptr<KnownAddresses> known) { known_ = std::move(known); }
@@ -33,7 +33,7 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
 
   SimNetwork& network_;
   std::string host_;
-  std::optional<DialTurns> turns_;
+  std::optional<DialLimiter> turns_;
   std::unique_ptr<KnownAddresses> known_;
 };
 

@@ -27,7 +27,7 @@ kj::Promise<Accepted> SimListener::accept() {
 
 void SimListener::give(Accepted connection) {
   backlog_.push_back(kj::mv(connection));
-  if (held_) ++network_.ground_.counts.accepts_held;
+  if (held_) ++network_.context_.counts.accepts_held;
   hand_out();
 }
 

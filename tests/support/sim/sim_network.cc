@@ -37,7 +37,7 @@ class SimPeerName final : public PeerIdentity {
 }  // namespace
 
 SimNetwork::SimNetwork(Clock& clock, SimTrace& trace, std::uint64_t seed)
-    : ground_{clock, trace, SimRandom(seed), {}, {}} {}
+    : context_{clock, trace, SimRandom(seed), {}, {}} {}
 SimNetwork::~SimNetwork() noexcept(false) {
   CHECK(connections_.empty() && listeners_.empty(), connections_.size(), listeners_.size());
 }
@@ -45,8 +45,8 @@ SimNetwork::~SimNetwork() noexcept(false) {
 SimRoute& SimNetwork::route(const std::string& from, const std::string& to) {
   auto found = routes_.find({from, to});
   if (found != routes_.end()) return found->second;
-  SimRoute& there = routes_.try_emplace({from, to}, ground_, from, to).first->second;
-  SimRoute& back = routes_.try_emplace({to, from}, ground_, to, from).first->second;
+  SimRoute& there = routes_.try_emplace({from, to}, context_, from, to).first->second;
+  SimRoute& back = routes_.try_emplace({to, from}, context_, to, from).first->second;
   there.set_reverse(back);
   back.set_reverse(there);
   return there;
@@ -58,9 +58,9 @@ std::string SimNetwork::home_of(const std::string& address) const {
 }
 
 void SimNetwork::trace(std::string_view fault, const std::string& a, const std::string& b) {
-  ground_.trace.add(fault, static_cast<std::uint64_t>(ground_.clock.now().count()));
-  ground_.trace.add(a);
-  ground_.trace.add(b);
+  context_.trace.add(fault, static_cast<std::uint64_t>(context_.clock.now().count()));
+  context_.trace.add(a);
+  context_.trace.add(b);
 }
 
 // --- Certificates ---
@@ -91,7 +91,7 @@ Task<void> SimNetwork::compute_handshake(Host& host, bool for_client) {
   std::optional<Turns::Turn> among_clients;
   if (for_client) among_clients.emplace(co_await host.clients.take());
   const Turns::Turn turn = co_await host.processor.take();
-  co_await ground_.clock.after(host.handshake_time);
+  co_await context_.clock.after(host.handshake_time);
 }
 
 // --- Connecting ---
@@ -101,7 +101,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::connect_from(std::string hos
   if (astray_.contains(address)) address = astray_.at(address);
   std::uint64_t life = hosts_[host].lives;
   auto delay = route(host, home_of(address)).draw_delay();
-  return ground_.clock.after(delay).then(
+  return context_.clock.after(delay).then(
       [this, life, host = std::move(host), address = std::move(address)]() mutable {
         return try_connect(std::move(host), life, std::move(address));
       });
@@ -135,7 +135,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::try_connect(std::string host
         });
   }
   if (is_there && !expired) return make(host, address, *listener->second);
-  ++ground_.counts.connects_refused;
+  ++context_.counts.connects_refused;
   trace("refuse", host, address);
   if (is_there) return refused(address, "a certificate has expired");
   return refused(address, cut ? "the network is cut" : "nobody listens");
@@ -149,7 +149,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::make(const std::string& host
   SimRoute& there = route(host, listener.host());
   SimRoute& back = route(listener.host(), host);
   kj::Own<SimConnection> connection =
-      kj::refcounted<SimConnection>(*this, ++ground_.counts.connections, address, there, back);
+      kj::refcounted<SimConnection>(*this, ++context_.counts.connections, address, there, back);
   SimPipe& to_server = connection->to_server();
   SimPipe& to_client = connection->to_client();
   Accepted accepted{kj::heap<SimStream>(kj::addRef(*connection), to_server, to_client), {}};
@@ -160,7 +160,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> SimNetwork::make(const std::string& host
 }
 
 kj::Promise<void> SimNetwork::wait_for_healing(const std::string& host, const std::string& server) {
-  ++ground_.counts.connects_held;
+  ++context_.counts.connects_held;
   trace("wait", host, server);
   SimRoute& there = route(host, server);
   there.meet_block();
@@ -168,7 +168,7 @@ kj::Promise<void> SimNetwork::wait_for_healing(const std::string& host, const st
   std::erase_if(waiting_connects_, [](auto& fulfiller) { return !fulfiller->isWaiting(); });
   auto paf = kj::newPromiseAndFulfiller<void>();
   waiting_connects_.push_back(kj::mv(paf.fulfiller));
-  return paf.promise.then([this, &there] { return ground_.clock.after(there.draw_delay()); });
+  return paf.promise.then([this, &there] { return context_.clock.after(there.draw_delay()); });
 }
 
 kj::Promise<kj::Own<Listener>> SimNetwork::listen(std::string address) {
@@ -245,15 +245,15 @@ void SimNetwork::flap(std::string a, std::string b, SimFlap flap) {
 
 Task<void> SimNetwork::go_up_and_down(std::string a, std::string b, SimFlap flap) {
   for (unsigned i = 0; i < flap.times; ++i) {
-    if (ground_.random.below(2) == 0) {
+    if (context_.random.below(2) == 0) {
       cut(a, b);
     } else {
       block(a, b);
       block(b, a);
     }
-    co_await ground_.clock.after(flap.down);
+    co_await context_.clock.after(flap.down);
     heal(a, b);
-    co_await ground_.clock.after(flap.up);
+    co_await context_.clock.after(flap.up);
   }
 }
 
@@ -289,7 +289,7 @@ void SimNetwork::heal_all(SimHeal how) {
 void SimNetwork::break_connections(const std::function<bool(const SimConnection&)>& which) {
   for (SimConnection* connection : connections_) {
     if (!which(*connection)) continue;
-    ++ground_.counts.connections_cut;
+    ++context_.counts.connections_cut;
     connection->break_off();
   }
 }
@@ -305,7 +305,7 @@ void SimNetwork::follow(SimHeal how) {
   for (SimConnection* connection : connections_) {
     bool resumes = connection->follow_routes(is_held(*connection));
     if (!resumes || !draw_break(how)) continue;
-    ++ground_.counts.broken_by_healing;
+    ++context_.counts.broken_by_healing;
     trace("break", connection->address());
     connection->break_off();
   }
@@ -350,7 +350,7 @@ void SimNetwork::power_off(const std::string& host) {
   hosts_[host].off = true;
   ++hosts_[host].lives;
   for (SimConnection* connection : connections_)
-    if (connection->lose_power(host)) ++ground_.counts.connections_half_open;
+    if (connection->lose_power(host)) ++context_.counts.connections_half_open;
   kill_listeners(host);
 }
 
@@ -365,7 +365,7 @@ void SimNetwork::kill_connections(const std::string& host) {
   trace("kill", host);
   ++hosts_[host].lives;
   for (SimConnection* connection : connections_)
-    if (connection->lose_process(host)) ++ground_.counts.connections_killed;
+    if (connection->lose_process(host)) ++context_.counts.connections_killed;
   kill_listeners(host);
 }
 

@@ -70,8 +70,8 @@ class SimNetwork final : public Network {
 
   // --- Links ---
   // Of all pairs of hosts that have none of their own.
-  void set_link(SimLink link) { ground_.link = link; }
-  void set_delay(SimDelay delay) { ground_.link.delay = delay; }
+  void set_link(SimLink link) { context_.link = link; }
+  void set_delay(SimDelay delay) { context_.link.delay = delay; }
   // One direction.
   void set_link(const std::string& from, const std::string& to, SimLink link) {
     route(from, to).set_link(link);
@@ -119,7 +119,7 @@ class SimNetwork final : public Network {
   void suspend(const std::string& host);
   void resume(const std::string& host);
 
-  const SimNetworkCounts& counts() const { return ground_.counts; }
+  const SimNetworkCounts& counts() const { return context_.counts; }
   std::uint64_t connections_from(const std::string& host, const std::string& address) {
     return hosts_[host].connections[address];
   }
@@ -155,13 +155,13 @@ class SimNetwork final : public Network {
   // Has the connections follow the faults of now, and tries again what waits.
   void follow(SimHeal how);
   bool draw_break(SimHeal how) {
-    return how == SimHeal::kBreak || (how == SimHeal::kBySeed && ground_.random.below(2) == 0);
+    return how == SimHeal::kBreak || (how == SimHeal::kBySeed && context_.random.below(2) == 0);
   }
   void kill_listeners(const std::string& host);
   Task<void> go_up_and_down(std::string a, std::string b, SimFlap flap);
   void trace(std::string_view fault, const std::string& a, const std::string& b = {});
 
-  SimNetworkGround ground_;
+  SimNetworkGround context_;
   std::map<std::string, SimListener*> listeners_;  // by address
   std::map<std::string, std::string> homes_;       // the host that listened last, by address
   std::map<std::string, Host> hosts_;              // that ever were named

@@ -29,8 +29,8 @@ class SimRoute {
 
   const std::string& from() const { return from_; }
   const std::string& to() const { return to_; }
-  Clock& clock() { return ground_.clock; }
-  SimNetworkCounts& counts() { return ground_.counts; }
+  Clock& clock() { return context_.clock; }
+  SimNetworkCounts& counts() { return context_.counts; }
 
   // --- The link ---
   void set_link(SimLink link) { link_ = link; }
@@ -60,10 +60,10 @@ class SimRoute {
   void trace(std::string_view what, std::uint64_t a = 0, std::uint64_t b = 0);
 
  private:
-  const SimLink& link() const { return link_ ? *link_ : ground_.link; }
+  const SimLink& link() const { return link_ ? *link_ : context_.link; }
   std::chrono::nanoseconds draw_repeats(std::uint64_t bytes);
 
-  SimNetworkGround& ground_;
+  SimNetworkGround& context_;
   std::string from_;
   std::string to_;
   const SimRoute* reverse_ = nullptr;

@@ -128,7 +128,7 @@ class HealthTest : public ::testing::Test {
   }
   ReplicaFindings findings_of_all() {
     kj::Own<ReplicaSurvey> survey = survey_replicas(machine(4).seams(), url_);
-    while (!survey->has_heard_all()) world().wait(survey->when_news());
+    while (!survey->has_heard_all()) world().wait(survey->when_changed());
     return survey->findings();
   }
   bool a_new_client_writes() {
