@@ -59,7 +59,7 @@ class Network {
   virtual std::uint64_t certificate_changes() const { return 0; }
   // Null: a caller may connect at once. Otherwise it takes a turn first, and starts its timers
   // then.
-  virtual DialLimiter* dial_turns() { return nullptr; }
+  virtual DialLimiter* dial_limiter() { return nullptr; }
 };
 
 }  // namespace varve

@@ -36,7 +36,7 @@ struct WriterClaim {
   SchemaInfo schema;
   // Also while another writer lives.
   bool force = true;
-  VoterProbes* probes = nullptr;  // for a quorum; see journal/quorum/election/election_aids.h
+  VoterProbes* probes = nullptr;  // for a quorum; see journal/quorum/election/voter_probes.h
   // For journals whose replicas leave notes (S17). Without force, a claim fails with kBusy when an
   // epoch above `silent` is taken.
   std::optional<Epoch> silent;

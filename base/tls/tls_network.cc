@@ -9,7 +9,7 @@
 #include <map>
 #include <utility>
 
-#include "base/dial_turns.h"
+#include "base/dial_limiter.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/path.h"
@@ -310,7 +310,7 @@ kj::Promise<kj::Own<kj::AsyncIoStream>> TlsNetwork::connect(std::string address)
   return dial(address, false);
 }
 
-DialLimiter* TlsNetwork::dial_turns() {
+DialLimiter* TlsNetwork::dial_limiter() {
   static auto* const of_process = new DialLimiter();  // clients may outlive main()
   return is_client_ ? of_process : nullptr;
 }

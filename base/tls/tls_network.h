@@ -117,7 +117,7 @@ class TlsNetwork final : public Network {
   std::string certificate_problem() const override { return findings_.problem(); }
   std::uint64_t certificate_changes() const override { return changes_; }
   // All clients of the process share them. Members and replicas need none.
-  DialLimiter* dial_turns() override;
+  DialLimiter* dial_limiter() override;
 
   // The contents of the files.
   struct Texts {

@@ -22,7 +22,7 @@ Task<Result<void>> watch_pair(Seams seams, JournalUrl url, PairWish missing_in,
   ReplicaWatch watch(seams, std::move(url));
   const std::chrono::nanoseconds until = seams.clock.now() + patience;
   while (true) {
-    co_await watch.when_news();
+    co_await watch.when_changed();
     const std::optional<std::string> missing = missing_in(watch.findings());
     if (!missing) co_return ok();
     if (seams.clock.now() > until)

@@ -111,7 +111,7 @@ Result<std::string> Disturber::end(Disturbance what, ReplicaHost& replica) {
   return "";
 }
 
-constexpr std::chrono::seconds kPatienceMax{120};
+constexpr std::chrono::seconds kTimeoutMax{120};
 constexpr std::chrono::milliseconds kJudgeInterval{100};
 constexpr std::chrono::milliseconds kTransferPause{200};
 constexpr std::chrono::milliseconds kUntilCut{200};
@@ -170,7 +170,7 @@ class ReplicaDemo {
  private:
   DemoReplicaOptions options_of(std::uint64_t number) const;
   Result<void> wait(const char* what, const std::function<bool()>& condition) const {
-    return wait_until(what, condition, kPatienceMax, directory_ + "/rm*.log");
+    return wait_until(what, condition, kTimeoutMax, directory_ + "/rm*.log");
   }
 
   std::span<const ReplicaRecord> records() const {
@@ -257,7 +257,7 @@ Result<void> ReplicaDemo::follow_the_plan(LiveDisplay& display) {
 
 Result<void> ReplicaDemo::heal_pair(LiveDisplay& display) {
   if (journal_.arbiter == nullptr) return ok();
-  ASSIGN_OR_RETURN(const Uuid ballot, wait_for_two_copies(journal_.address, kPatienceMax));
+  ASSIGN_OR_RETURN(const Uuid ballot, wait_for_two_copies(journal_.address, kTimeoutMax));
   if (std::exchange(ballot_, ballot) != ballot)
     display.say("both nodes have the log and vote: either machine may fail");
   return ok();

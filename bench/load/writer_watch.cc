@@ -12,7 +12,7 @@
 namespace varve {
 
 // On the loop.
-class WriterWatch::Listening final : private ElectionVoice {
+class WriterWatch::Listening final : private ElectionCallbacks {
  public:
   Listening(Seams seams, JournalUrl url, WriterWatch& watch)
       : watch_(watch),
@@ -24,7 +24,7 @@ class WriterWatch::Listening final : private ElectionVoice {
   KJ_DISALLOW_COPY(Listening);
 
  private:
-  // ElectionVoice
+  // ElectionCallbacks
   wire::ReplicaInfo self() const override {
     wire::ReplicaInfo self;
     self.id = id_;
@@ -42,7 +42,7 @@ class WriterWatch::Listening final : private ElectionVoice {
 
   Task<void> listen() {
     while (true) {
-      co_await links_.when_news();
+      co_await links_.when_changed();
       const std::int64_t now = std::chrono::steady_clock::now().time_since_epoch().count();
       const bool is_missed = links_.nobody_writes();
       if (is_missed && !is_missed_) watch_.missed_ns_ = now;

@@ -9,7 +9,7 @@
 #include "base/text/wall_time.h"
 #include "journal/directory_member.h"
 #include "journal/health/health_findings.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "journal/quorum/rules/commit_rule.h"
 
 namespace varve {

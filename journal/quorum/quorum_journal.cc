@@ -11,7 +11,7 @@
 #include "journal/lease_times.h"
 #include "journal/quorum/election/arbiter.h"
 #include "journal/quorum/election/candidacy.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {

@@ -19,7 +19,7 @@
 #include "journal/local/local_writer.h"
 #include "journal/shared/shared_directory.h"
 #include "journal/shared/shared_epoch_file.h"
-#include "journal/stored/looking_hold.h"
+#include "journal/stored/polled_lease.h"
 
 namespace varve {
 

@@ -22,7 +22,7 @@
 #include "journal/framer.h"
 #include "journal/journal.h"
 #include "journal/purge_gate.h"
-#include "journal/stored/looking_hold.h"
+#include "journal/stored/polled_lease.h"
 #include "journal/stored/stored_audit.h"
 #include "journal/stored/stored_keeper.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/deadline.h"
-#include "base/dial_turns.h"
+#include "base/dial_limiter.h"
 #include "base/kj_error.h"
 #include "base/known_addresses.h"
 #include "base/result.h"
@@ -74,7 +74,7 @@ Task<Result<OpenedConnection>> open_or_be_refused(Seams seams, std::string addre
                                                   std::chrono::nanoseconds patience) {
   std::string doing = fmt::format("connecting to {}", address);
   DialLimiter::Turn turn;
-  if (DialLimiter* turns = seams.network.dial_turns()) turn = co_await turns->take(seams, address);
+  if (DialLimiter* turns = seams.network.dial_limiter()) turn = co_await turns->take(seams, address);
   const std::string host = address.substr(0, address.rfind(':'));
   kj::Promise<Result<OpenedConnection>> opening =
       do_open(seams, std::move(address), std::move(open));

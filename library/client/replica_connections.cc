@@ -10,7 +10,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/deadline.h"
-#include "base/dial_turns.h"
+#include "base/dial_limiter.h"
 #include "base/host_port.h"
 #include "base/kj_error.h"
 #include "base/result.h"
@@ -397,7 +397,7 @@ Task<Result<void>> ReplicaConnections::converse(Line& line) {
   using Connected = Result<kj::Own<kj::AsyncIoStream>>;
   const std::string doing = "connecting to " + line.address;
   DialLimiter::Turn turn;
-  if (DialLimiter* turns = seams_.network.dial_turns())
+  if (DialLimiter* turns = seams_.network.dial_limiter())
     turn = co_await turns->take(seams_, line.address);
   kj::Promise<Connected> connecting =
       kj::evalNow(line.connect)

@@ -14,7 +14,7 @@
 
 #include "base/http/http_response.h"
 #include "library/json/record_printer.h"
-#include "library/query/answer_room.h"
+#include "library/query/answer_budget.h"
 #include "varve/query.h"
 #include "varve/submission.h"
 

@@ -15,7 +15,7 @@
 #include "base/task.h"
 #include "library/http/api_codec.h"
 #include "library/port/io_link.h"
-#include "library/port/shared_turns.h"
+#include "library/port/shared_async_mutex.h"
 #include "library/query/query_inbox.h"
 #include "library/query/watches.h"
 #include "library/state/submit/submit_queue.h"

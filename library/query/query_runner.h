@@ -25,7 +25,7 @@
 #include "base/tasks.h"
 #include "base/time_histogram.h"
 #include "base/workers.h"
-#include "library/query/answer_room.h"
+#include "library/query/answer_budget.h"
 #include "library/query/query_inbox.h"
 #include "varve/replica.h"
 

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/tasks.h"
-#include "library/query/answer_room.h"
+#include "library/query/answer_budget.h"
 #include "varve/query.h"
 
 namespace varve {

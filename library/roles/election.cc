@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "base/tick.h"
 #include "editlog/format/log_level.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "varve/version.h"
 
 namespace varve {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "library/port/shared_turns.h"
+#include "library/port/shared_async_mutex.h"
 #include "library/query/query_runner.h"
 #include "library/query/watches.h"
 #include "library/state/submit/submit_queue.h"

@@ -10,7 +10,7 @@ varve_test(base
     check_test.cc
     confidential_test.cc
     crash_walker_test.cc
-    dial_turns_test.cc
+    dial_limiter_test.cc
     digest_test.cc
     drop_guard_test.cc
     error_test.cc

@@ -15,7 +15,7 @@
 
 #include "base/seams.h"
 #include "editlog/format/control.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "journal/quorum/rules/log_choice.h"
 #include "journal/wire/wire.h"
 

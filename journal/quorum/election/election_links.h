@@ -19,8 +19,8 @@
 #include "journal/journal_identity.h"
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
-#include "journal/quorum/election/election_aids.h"
 #include "journal/quorum/election/election_link.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "journal/wire/newest_members.h"
 
 namespace varve {

@@ -12,7 +12,7 @@
 #include "journal/lease_setting.h"
 #include "journal/lease_times.h"
 #include "journal/quorum/election/arbiter.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 
 namespace varve {
 namespace {

@@ -15,7 +15,7 @@
 #include "editlog/format/txid_limit.h"
 #include "journal/lease_times.h"
 #include "journal/outcome.h"
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 #include "journal/quorum/rules/commit_rule.h"
 
 namespace varve {

@@ -31,7 +31,7 @@ class Crowd {
     for (int i = 0; i < machines; ++i) {
       machines_.push_back(&stage.world.add_machine(stage.new_name("crowd")));
       stage.world.network().set_handshake_time(machines_.back()->name(), handshake, true);
-      machines_.back()->use_dial_turns();
+      machines_.back()->use_dial_limiter();
     }
     for (std::size_t i = 0; i < kCrowdClients; ++i)
       clients_.push_back(

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "base/dial_turns.h"
+#include "base/dial_limiter.h"
 #include "base/known_addresses.h"
 #include "tests/support/sim/sim_network.h"
 
@@ -21,8 +21,8 @@ class SimHostNetwork final : public Network, public NetworkWithAddresses {
   std::uint64_t certificate_end_s() const override { return network_.certificate_end_of(host_); }
 
   // As for a process with many clients.
-  void use_dial_turns() { turns_.emplace(); }
-  DialLimiter* dial_turns() override { return turns_ ? &*turns_ : nullptr; }
+  void use_dial_limiter() { turns_.emplace(); }
+  DialLimiter* dial_limiter() override { return turns_ ? &*turns_ : nullptr; }
 
   // With these, connect() looks the host's name up first. An address is the name of a host here.
   void set_known_addresses(std::unique_ptr<KnownAddresses> known) { known_ = std::move(known); }

@@ -39,7 +39,7 @@ class SimMachine {
   // process must be gone before kill_connections() and power_on().
   void use_name_server(KnownAddresses::LookUp look_up);
 
-  void use_dial_turns() { network_.use_dial_turns(); }
+  void use_dial_limiter() { network_.use_dial_limiter(); }
 
   bool is_off() const { return off_; }
   void power_off();

@@ -1,4 +1,4 @@
-#include "base/dial_turns.h"
+#include "base/dial_limiter.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "library/query/answer_room.h"
+#include "library/query/answer_budget.h"
 
 #include <algorithm>
 

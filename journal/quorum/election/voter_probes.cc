@@ -1,4 +1,4 @@
-#include "journal/quorum/election/election_aids.h"
+#include "journal/quorum/election/voter_probes.h"
 
 #include <fmt/format.h>
 
