@@ -31,8 +31,7 @@ bool is_entry_key(std::string_view key) {
 // Messages repeat these texts, and a line feed would end the field.
 std::string printable_field(std::string_view text) {
   std::string line(text.substr(0, kEntryTextBytesMax));
-  std::ranges::replace_if(
-      line, [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
+  std::ranges::replace_if(line, [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
   return line;
 }
 

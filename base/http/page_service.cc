@@ -1,5 +1,5 @@
-#include "base/confidential.h"
 #include "base/http/page_service.h"
+#include "base/confidential.h"
 
 #include <string_view>
 #include <utility>

@@ -24,8 +24,7 @@ std::vector<ControlGroup> control_groups(std::string_view controller, const std:
     if (!is_version_1 && !line.starts_with("0::/")) continue;
     Path top = root + "/sys/fs/cgroup";
     if (is_version_1) top /= std::string(controller);
-    for (Path group = line.substr(line.find('/') + 1);;
-         group = group.parent_path()) {
+    for (Path group = line.substr(line.find('/') + 1);; group = group.parent_path()) {
       groups.push_back({top / group, is_version_1});
       if (!group.has_relative_path()) break;
     }

@@ -179,8 +179,8 @@ kj::Promise<kj::Own<kj::NetworkAddress>> HostNames::parseAddress(kj::StringPtr a
   const auto port = port_in(colon == std::string::npos ? std::string() : text.substr(colon + 1));
   if (!is_name(host) || !port) return network_.parseAddress(address, port_hint);
   using Found = Result<KnownAddresses::Addresses>;
-  return known_.find(host)
-      .then([this, host, port = *port](Found&& found) -> kj::Own<kj::NetworkAddress> {
+  return known_.find(host).then(
+      [this, host, port = *port](Found&& found) -> kj::Own<kj::NetworkAddress> {
         if (!found) kj::throwFatalException(disconnected(found.error().text()));
         auto all = KJ_MAP(ip, *found) {
           return socket_address(network_, ip, port);

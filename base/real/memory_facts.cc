@@ -32,8 +32,7 @@ std::uint64_t limit_in_file(const Path& path) {
 }
 
 // Reads a file in which each line has a name and a number.
-std::optional<std::uint64_t> counter_in_file(const Path& path,
-                                             std::string_view wanted) {
+std::optional<std::uint64_t> counter_in_file(const Path& path, std::string_view wanted) {
   std::ifstream file(path.string());
   std::string name;
   for (std::uint64_t count = 0; file >> name >> count;)

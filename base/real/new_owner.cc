@@ -39,7 +39,7 @@ std::optional<struct stat> file_of_varve(int directory, const char* path) {
   const std::unique_ptr<DIR, int (*)(DIR*)> entries(
       ::fdopendir(::openat(directory, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)), ::closedir);
   while (const dirent* entry = entries == nullptr ? nullptr : ::readdir(entries.get())) {
-    struct stat facts {};
+    struct stat facts{};
     if (is_name_of_varve(entry->d_name) &&
         ::fstatat(::dirfd(entries.get()), entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
         facts.st_uid != 0 && !S_ISLNK(facts.st_mode))
@@ -56,7 +56,7 @@ std::optional<struct stat> neighbour_of(const struct stat& created, const std::s
     return S_ISDIR(created.st_mode) && !is_name_of_varve(name) ? std::nullopt
                                                                : file_of_varve(directory, ".");
   if (const auto beside = file_of_varve(directory, ".")) return beside;
-  struct stat above {};
+  struct stat above{};
   if (::fstatat(directory, "..", &above, 0) != 0 || (above.st_mode & S_ISVTX) != 0)
     return std::nullopt;
   return file_of_varve(directory, "..");
@@ -65,8 +65,8 @@ std::optional<struct stat> neighbour_of(const struct stat& created, const std::s
 }  // namespace
 
 Result<void> inherit_owner(int created, int directory, const std::string& name) {
-  struct stat home {};
-  struct stat own {};
+  struct stat home{};
+  struct stat own{};
   if (::geteuid() != 0 || ::fstat(directory, &home) != 0 || ::fstat(created, &own) != 0) return {};
   if (!may_open_files_of_others()) return {};
   const bool is_shared = (home.st_mode & (S_IWGRP | S_IWOTH)) != 0;
@@ -87,7 +87,7 @@ Result<void> inherit_owner(int created, int directory, const std::string& name) 
 Result<void> check_owner_is_known(const std::string& path) {
   if (::geteuid() != 0 || !may_open_files_of_others()) return {};
   Path home = path;
-  struct stat facts {};
+  struct stat facts{};
   while (::stat(home.c_str(), &facts) != 0 && home.has_relative_path()) home = home.parent_path();
   const bool is_of_group =
       facts.st_uid == 0 && facts.st_gid != 0 && (facts.st_mode & (S_IWGRP | S_ISVTX)) == S_IWGRP;
@@ -109,7 +109,7 @@ Result<void> inherit_owner_at(const std::string& path) {
   // target away, so it follows no symbolic link, and leaves a file with several names alone.
   const kj::AutoCloseFd created(
       ::openat(parent, plain.c_str() + name_at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  struct stat facts {};
+  struct stat facts{};
   if (::fstat(created, &facts) != 0 || (!S_ISDIR(facts.st_mode) && facts.st_nlink != 1)) return {};
   return inherit_owner(created, parent, plain.substr(name_at));
 }

@@ -74,15 +74,14 @@ struct PlainJob {
 template <auto kKeyOf, typename Key>
 class ManyRecords {
  public:
-  ManyRecords(std::string shape, std::uint64_t count, Key PlainJob::*key)
+  ManyRecords(std::string shape, std::uint64_t count, Key PlainJob::* key)
       : shape_(std::move(shape)), count_(count), key_(key) {
     for (std::uint64_t i = 0; i < count; ++i)
       input_.push_back({scattered(i), 1, name_of(i), owner_of(i, count / 100)});
   }
 
   void run() {
-    row(
-        "put", count_, [&](auto i) { put(i); }, [&](auto i) { put_plain(i); });
+    row("put", count_, [&](auto i) { put(i); }, [&](auto i) { put_plain(i); });
     reads();
     changes();
   }
@@ -128,12 +127,9 @@ class ManyRecords {
            at != index_.end() && at->first.first == owner; ++at)
         sink = at->second->attempts;
     };
-    row(
-        "find", count_, [&](auto i) { sink = jobs.contains(key(i)); }, find);
-    row(
-        "loop", 1, [&](auto) { add(jobs); }, all);
-    row(
-        "range", 1, [&](auto) { add(jobs.all()); }, all);
+    row("find", count_, [&](auto i) { sink = jobs.contains(key(i)); }, find);
+    row("loop", 1, [&](auto) { add(jobs); }, all);
+    row("range", 1, [&](auto) { add(jobs.all()); }, all);
     row(
         "reversed range", 1, [&](auto) { add(jobs.all().reversed()); },
         [&](auto) { add_plain(std::views::reverse(plain_)); });
@@ -150,8 +146,7 @@ class ManyRecords {
         "range of an index", count_ / 100,
         [&](auto i) { add(state_.by_owner.equal_to(input_[i].owner)); }, of_owner);
     const auto view = state_.freeze();
-    row(
-        "range of a view", 1, [&](auto) { add(jobs.in(*view).all()); }, all);
+    row("range of a view", 1, [&](auto) { add(jobs.in(*view).all()); }, all);
     row(
         "range of an index in a view", count_ / 100,
         [&](auto i) { add(state_.by_owner.in(*view).equal_to(input_[i].owner)); }, of_owner);
@@ -188,7 +183,7 @@ class ManyRecords {
 
   const std::string shape_;
   const std::uint64_t count_;
-  Key PlainJob::*const key_;
+  Key PlainJob::* const key_;
   std::vector<PlainJob> input_;
   State state_;
   std::map<Key, PlainJob> plain_;

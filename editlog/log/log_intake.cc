@@ -36,8 +36,7 @@ Task<Result<kj::Own<IncomingSegment>>> LogIntake::begin(FrameHeader first,
 // A segment that was appended has another name by now. What stays is removed by the next open.
 void LogIntake::remove_later(const std::string& name) {
   if (log_.health.usable())
-    removals_.add(remove_gradually(log_.directory, name, seams_.clock)
-                      .ignoreResult());
+    removals_.add(remove_gradually(log_.directory, name, seams_.clock).ignoreResult());
 }
 
 Task<Result<void>> LogIntake::append(IncomingSegment& incoming) {

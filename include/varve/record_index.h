@@ -68,7 +68,9 @@ class IndexedRecords : detail::HidesSizeOfKj {
     range.state_.extend_to_end();
     return range;
   }
-  auto from(this const auto& self, const Key& key) requires detail::HasParts<Key> {
+  auto from(this const auto& self, const Key& key)
+    requires detail::HasParts<Key>
+  {
     auto range = std::apply([&](const auto&... parts) { return self.equal_to(parts...); }, key);
     range.state_.extend_to_end();
     return range;

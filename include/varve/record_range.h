@@ -52,9 +52,8 @@ class RecordsAfter;
 template <typename Reader, typename Key, typename Value, bool kIsLive = false>
 class RecordRange : detail::HidesSizeOfKj {
   using After = RecordsAfter<Reader, Key, Value, kIsLive>;
-  static constexpr bool kIsOfIndex = std::is_same_v<Value, detail::NoValue> && requires(Key key) {
-    key.second;
-  };
+  static constexpr bool kIsOfIndex =
+      std::is_same_v<Value, detail::NoValue> && requires(Key key) { key.second; };
 
  public:
   // So that one function can take the ranges of a live map and of a view.
@@ -67,12 +66,14 @@ class RecordRange : detail::HidesSizeOfKj {
   After after(const Key& key) const {
     return After(bounded(parts_of(key), &detail::RangeState::after));
   }
-  After after(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+  After after(const detail::WholeKey<Key>& key) const
+    requires detail::TakenWhole<Key>
+  {
     return After(bounded(key, &detail::RangeState::after));
   }
   template <typename Given>
-  requires(kIsOfIndex && !detail::NamesKey<Given, Key>) RecordRange after(Given&& /*one*/)
-  const {
+    requires(kIsOfIndex && !detail::NamesKey<Given, Key>)
+  RecordRange after(Given&& /*one*/) const {
     static_assert(std::is_same_v<Given, Key>,
                   "after() of an index takes two keys: after({key_in_index, key_in_map})");
     return *this;
@@ -82,7 +83,9 @@ class RecordRange : detail::HidesSizeOfKj {
   RecordRange until(const Key& key) const {
     return bounded(parts_of(key), &detail::RangeState::until);
   }
-  RecordRange until(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+  RecordRange until(const detail::WholeKey<Key>& key) const
+    requires detail::TakenWhole<Key>
+  {
     return bounded(key, &detail::RangeState::until);
   }
   // The same records from the highest key down. A later after(), until() or first() follows that

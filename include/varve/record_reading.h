@@ -129,13 +129,19 @@ class Records : detail::HidesSizeOfKj {
 
   // The same for keys with whole numbers, and with the texts of a record or a transaction. The
   // three functions above are templates only so that the compiler prefers these overloads.
-  bool contains(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+  bool contains(const detail::WholeKey<Key>& key) const
+    requires detail::TakenWhole<Key>
+  {
     return record_source_.contains(key.parts);
   }
-  FindResult<Reader> find(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+  FindResult<Reader> find(const detail::WholeKey<Key>& key) const
+    requires detail::TakenWhole<Key>
+  {
     return find_by_parts(key.parts);
   }
-  Range from(const detail::WholeKey<Key>& key) const requires detail::TakenWhole<Key> {
+  Range from(const detail::WholeKey<Key>& key) const
+    requires detail::TakenWhole<Key>
+  {
     return from_parts<false>(key.parts);
   }
 

@@ -75,12 +75,10 @@ concept IsLock = AnyOf<T, std::mutex, std::recursive_mutex, std::timed_mutex,
 // Any other argument may refer to something that is gone by the time of a rebuild.
 template <typename Argument, typename T>
 concept IsKeptArgument = std::is_arithmetic_v<Argument> || std::is_enum_v<Argument> ||
-    (std::same_as<Argument, T>&& std::copy_constructible<T>);
+                         (std::same_as<Argument, T> && std::copy_constructible<T>);
 
 template <typename T>
-concept IsPointer = std::is_pointer_v<T> || requires {
-  typename T::element_type;
-};
+concept IsPointer = std::is_pointer_v<T> || requires { typename T::element_type; };
 
 }  // namespace detail
 
@@ -99,16 +97,26 @@ class Transient {
 
   Shown& operator*() const { return guard_.begin_read(), const_cast<Shown&>(value_); }
   Shown* operator->() const { return std::addressof(**this); }
-  T& change() requires(!std::is_const_v<T>) { return guard_.begin_change(), value_; }
+  T& change()
+    requires(!std::is_const_v<T>)
+  {
+    return guard_.begin_change(), value_;
+  }
 
   // A constant pointer still lets the program change its object, and an undo would not notice.
-  void operator*() requires(detail::IsPointer<T> && !std::is_const_v<T>) {
+  void operator*()
+    requires(detail::IsPointer<T> && !std::is_const_v<T>)
+  {
     static_assert(
         sizeof(T) == 0,
         "if the object follows from the maps, let the Transient hold it without a "
         "pointer; otherwise declare the pointer const: Transient<const std::unique_ptr<T>>");
   }
-  void operator->() requires(detail::IsPointer<T> && !std::is_const_v<T>) { **this; }
+  void operator->()
+    requires(detail::IsPointer<T> && !std::is_const_v<T>)
+  {
+    **this;
+  }
 
  private:
   template <typename... Arguments>

@@ -52,7 +52,7 @@ void write_health(PrometheusWriter& out, const std::string& prefix,
                   const std::vector<JudgedHealth>& replicas) {
   using wire::ReplicaDisk;
   using wire::ReplicaHealth;
-  const auto of_disks = [&](const char* name, std::uint64_t ReplicaDisk::*bytes,
+  const auto of_disks = [&](const char* name, std::uint64_t ReplicaDisk::* bytes,
                             std::string_view help) {
     out.family(prefix + name, "gauge", help);
     for (const JudgedHealth& one : replicas)
@@ -61,7 +61,7 @@ void write_health(PrometheusWriter& out, const std::string& prefix,
             {{"journal", one.journal}, {"replica", one.replica}, {"disk", word_for(disk.use)}},
             disk.*bytes);
   };
-  const auto of_memory = [&](const char* name, std::uint64_t ReplicaHealth::*bytes,
+  const auto of_memory = [&](const char* name, std::uint64_t ReplicaHealth::* bytes,
                              std::string_view help) {
     out.family(prefix + name, "gauge", help);
     for (const JudgedHealth& one : replicas)

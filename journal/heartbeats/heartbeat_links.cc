@@ -36,11 +36,15 @@ auto urgent_part(const HeartbeatObject& note) {
 class HeartbeatLinks final : public ReplicaLinks {
  public:
   HeartbeatLinks(Seams seams, NotePlace place, ElectionCallbacks& callbacks)
-      : seams_(seams), board_(seams, std::move(place)), callbacks_(callbacks), heartbeat_at_(now()) {
+      : seams_(seams),
+        board_(seams, std::move(place)),
+        callbacks_(callbacks),
+        heartbeat_at_(now()) {
     own_.namespace_id = board_.place().namespace_id;
     own_.lineage = board_.place().lineage;
     own_.lease = board_.place().lease;
-    // Start later, because callbacks_.self() may call these links, which are still being constructed.
+    // Start later, because callbacks_.self() may call these links, which are still being
+    // constructed.
     tasks_.add(kj::evalLater([this] {
       tasks_.add(write_on());
       tasks_.add(read_on());
@@ -316,14 +320,16 @@ class HeartbeatLinks final : public ReplicaLinks {
     if (board_.wish() && board_.wish()->order && board_.wish()->id == own_.wish) return;
     const std::optional<OperatorRequest>& wish = board_.wish();
     if (!wish || wish->asked != own_.replica.id || granting_) return;
-    if (wish->counter <= answered_at_ || wish->counter + kRequestAgeHeartbeatsMax < own_.counter) return;
+    if (wish->counter <= answered_at_ || wish->counter + kRequestAgeHeartbeatsMax < own_.counter)
+      return;
     granting_ = true;
     tasks_.add(grant(*wish));
   }
 
   Task<void> grant(OperatorRequest wish) {
     CHECK(granting_ && wish.asked == own_.replica.id, wish.id);
-    Task<wire::Answer> work = wish.order ? callbacks_.obey(*wish.order) : callbacks_.transfer(wish.to);
+    Task<wire::Answer> work =
+        wish.order ? callbacks_.obey(*wish.order) : callbacks_.transfer(wish.to);
     const wire::Answer answer = co_await kj::mv(work);
     const auto* refusal = std::get_if<wire::Refusal>(&answer);
     const auto* text = std::get_if<std::string>(&answer);

@@ -242,7 +242,8 @@ class HeartbeatSurvey final : public ReplicaSurvey {
       // and afterwards ignores any wish that was written meanwhile.
       if (!wish.order || note.counter < wish.counter + kOrderRenewedAfterNotes) continue;
       wish.counter = note.counter;
-      [[maybe_unused]] const Result<void> again = co_await board_.write(kOperatorRequestObject, encode(wish));
+      [[maybe_unused]] const Result<void> again =
+          co_await board_.write(kOperatorRequestObject, encode(wish));
     }
     co_return fail(ErrorCode::kIo, fmt::format("{}{} does not answer",
                                                wish.order ? "" : "transfer: ", asked.replica.name));

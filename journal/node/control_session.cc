@@ -115,8 +115,7 @@ Task<void> ControlSession::run() {
   channel_->send(control_head(StreamKind::kOpened), wire::encode(opened()));
   kj::Promise<void> serving = answer_all();
   kj::Promise<void> stalling =
-      when_stalled(seams_.clock, *channel_, node_.options.session.silence_max)
-          .then([](Error&&) {});
+      when_stalled(seams_.clock, *channel_, node_.options.session.silence_max).then([](Error&&) {});
   co_await serving.exclusiveJoin(kj::mv(stalling));
 }
 

@@ -73,15 +73,15 @@ Task<Result<void>> ImageSession::send(File& file, wire::HeldImage image, DigestS
                                                 std::move(pace), &digest, image.only_ends);
   kj::Promise<Result<void>> gone = when_gone().then([]() -> Result<void> { return ok(); });
   kj::Promise<Result<void>> stalled =
-      when_stalled(seams_.clock, *channel_, patience_)
-          .then([](Error&&) -> Result<void> { return ok(); });
+      when_stalled(seams_.clock, *channel_, patience_).then([](Error&&) -> Result<void> {
+        return ok();
+      });
   co_return co_await sending.exclusiveJoin(kj::mv(gone)).exclusiveJoin(kj::mv(stalled));
 }
 
 // A reader says nothing more: whatever comes is its end.
 kj::Promise<void> ImageSession::when_gone() {
-  return channel_->receive().then([](Result<StreamMessage>&&) {
-  });
+  return channel_->receive().then([](Result<StreamMessage>&&) {});
 }
 
 Task<void> ImageSession::take(wire::OpenWriteImage request) {

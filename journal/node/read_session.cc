@@ -72,11 +72,10 @@ Task<Error> ReadSession::send_all(LogPosition from) {
 
 // A reader sends nothing after its opening. So any message, and any error, is the end.
 kj::Promise<Error> ReadSession::when_gone() {
-  return channel_->receive()
-      .then([](Result<StreamMessage>&& message) {
-        return message ? Error(ErrorCode::kDamaged, "a reader sent something on its connection")
-                       : message.error();
-      });
+  return channel_->receive().then([](Result<StreamMessage>&& message) {
+    return message ? Error(ErrorCode::kDamaged, "a reader sent something on its connection")
+                   : message.error();
+  });
 }
 
 // The highest of the reader's frames that this copy holds; for a follower, holds as committed.

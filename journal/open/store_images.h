@@ -18,7 +18,8 @@ struct StoreImagesOptions {
   std::chrono::nanoseconds lease{0};
 };
 
-// Makes `images` the holder of `opened.images`, which it must outlive, and sets `opened.set_others`.
+// Makes `images` the holder of `opened.images`, which it must outlive, and sets
+// `opened.set_others`.
 void keep_images_in_store(Seams seams, OpenedJournal& opened, StoredImages& images,
                           StoreImagesOptions options);
 

@@ -53,11 +53,10 @@ Task<Result<std::vector<FrameView>>> QuorumFollower::next() {
   std::string better;
   kj::Promise<Frames> reading = reader_->follow();
   if (ahead_)
-    reading = reading.exclusiveJoin(
-        when_left_behind().then([&better](std::string&& address) {
-          better = std::move(address);
-          return Frames();
-        }));
+    reading = reading.exclusiveJoin(when_left_behind().then([&better](std::string&& address) {
+      better = std::move(address);
+      return Frames();
+    }));
   Frames frames = co_await kj::mv(reading);
   if (!better.empty()) {
     read_after(before);

@@ -69,7 +69,8 @@ Task<Result<kj::Own<JournalWriter>>> QuorumJournal::become_writer(WriterClaim cl
   candidate.arbiter = arbiter_.get();
   candidate.take_connection = [this, probes](const std::string& address) {
     kj::Own<NodeConnection> kept = members_.take_connection(address);
-    return kept.get() != nullptr || probes == nullptr ? kj::mv(kept) : probes->take_connection(address);
+    return kept.get() != nullptr || probes == nullptr ? kj::mv(kept)
+                                                      : probes->take_connection(address);
   };
   candidate.on_asking = [this](const std::string& address) {
     early_.prepare(address);

@@ -49,9 +49,7 @@ class QuorumJournal final : public Journal {
   kj::Promise<Result<kj::Own<FrameReader>>> read_after(LogPosition after) override;
   Task<Result<void>> purge(TxId upto) override;
   bool is_full() override { return writer() != nullptr && writer()->want_of_room(); }
-  kj::Promise<void> lend_reserve() override {
-    return purge(TxId{0}).ignoreResult();
-  }
+  kj::Promise<void> lend_reserve() override { return purge(TxId{0}).ignoreResult(); }
   Task<Result<Outcome>> outcome(Ticket ticket) override;
   kj::Promise<Result<LogPosition>> newest_end() override {
     return end_question_.ask(members_.addresses());

@@ -26,9 +26,7 @@ SharedReign::SharedReign(SharedDirectory& shared, kj::Own<SharedEpochFile> file,
   auto ending = kj::newPromiseAndFulfiller<Error>();
   ending_ = kj::mv(ending.fulfiller);
   when_over_ = ending.promise.fork();
-  auto on_failure = [this](Error&& error) {
-    return settle(fail(std::move(error))).ignoreResult();
-  };
+  auto on_failure = [this](Error&& error) { return settle(fail(std::move(error))).ignoreResult(); };
   log_failure_ = log_->when_failed().then(kj::mv(on_failure)).eagerlyEvaluate(nullptr);
 }
 

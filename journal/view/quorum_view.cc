@@ -166,9 +166,8 @@ class QuorumFrames final : public FrameReader {
       std::vector<LogPosition> after(1, at_);
       if (first_ > at_.txid.next()) after.push_back(any_frame_at(TxId{first_.value - 1}));
       const LogPosition only_committed;
-      CO_ASSIGN_OR_RETURN(stream_,
-                          co_await FrameStream::open(seams_, copy.node, place_.journal, after,
-                                                     only_committed, kViewTimeout));
+      CO_ASSIGN_OR_RETURN(stream_, co_await FrameStream::open(seams_, copy.node, place_.journal,
+                                                              after, only_committed, kViewTimeout));
     }
     CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> sent, co_await stream_->next());
     if (sent.empty()) co_return fail(ErrorCode::kIo, copy.node + " has no more frames");

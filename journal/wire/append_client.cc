@@ -44,8 +44,7 @@ kj::Promise<Result<void>> AppendClient::restart(const LogStart& start) {
 }
 
 kj::Promise<Result<void>> AppendClient::until_stored(LogPosition prev, LogPosition end) {
-  return unless_silent(seams_.clock, *channel_, patience_,
-                       receive_answer(prev, end),
+  return unless_silent(seams_.clock, *channel_, patience_, receive_answer(prev, end),
                        fmt::format("appending on {}", channel_->peer()));
 }
 

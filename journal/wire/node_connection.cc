@@ -74,7 +74,8 @@ Task<Result<OpenedConnection>> open_or_be_refused(Seams seams, std::string addre
                                                   std::chrono::nanoseconds patience) {
   std::string doing = fmt::format("connecting to {}", address);
   DialLimiter::Turn turn;
-  if (DialLimiter* turns = seams.network.dial_limiter()) turn = co_await turns->take(seams, address);
+  if (DialLimiter* turns = seams.network.dial_limiter())
+    turn = co_await turns->take(seams, address);
   const std::string host = address.substr(0, address.rfind(':'));
   kj::Promise<Result<OpenedConnection>> opening =
       do_open(seams, std::move(address), std::move(open));
@@ -108,8 +109,7 @@ NodeConnection::NodeConnection(Seams seams, OpenedConnection connection,
       patience_(patience) {}
 
 kj::Promise<Result<wire::Answer>> NodeConnection::ask_for_answer(wire::Request request) {
-  return unless_silent(seams_.clock, *channel_, patience_,
-                       do_ask(std::move(request)),
+  return unless_silent(seams_.clock, *channel_, patience_, do_ask(std::move(request)),
                        fmt::format("asking {}", channel_->peer()));
 }
 

@@ -1,7 +1,7 @@
 // The interface through which replicas exchange their state for elections: through journal nodes,
-// or by notes (heartbeat objects) in a store. The links regularly send what ElectionCallbacks::self()
-// returns, and answer questions from what they last heard of the others. They decide only when a
-// replica starts an election. The safety of the log never depends on them.
+// or by notes (heartbeat objects) in a store. The links regularly send what
+// ElectionCallbacks::self() returns, and answer questions from what they last heard of the others.
+// They decide only when a replica starts an election. The safety of the log never depends on them.
 //
 // Threads: the event loop's.
 #pragma once

@@ -36,7 +36,8 @@ const wire::ReplicaInfo* active_reporter(const Reporters& there) {
 }
 
 WorkFinding untold_by(const wire::ReplicaInfo& replica, WorkKind kind) {
-  return {kind, WorkVerdict::kUnknown, fmt::format("{} does not tell of it", reporter_name(replica))};
+  return {kind, WorkVerdict::kUnknown,
+          fmt::format("{} does not tell of it", reporter_name(replica))};
 }
 
 // Judges work that the active replica's options do not enable. If another replica's options do,

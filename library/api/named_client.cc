@@ -17,7 +17,8 @@ class LoopReplica::NamedClient final : public Client {
   NamedClient(LoopReplica& replica, std::string name) : replica_(replica), name_(std::move(name)) {}
 
   Result<std::string> active_address() override {
-    return replica_.active().transform([](ActiveReplica leader) { return std::move(leader.address); });
+    return replica_.active().transform(
+        [](ActiveReplica leader) { return std::move(leader.address); });
   }
 
   void query(Bytes question, Freshness wanted, QueryCompletion done) override {

@@ -37,7 +37,7 @@ Result<std::unique_ptr<StopSignals>> StopSignals::take() {
 StopSignals::StopSignals() {
   std::call_once(semaphore_is_made, [] { ::sem_init(&signal_came, 0, 0); });
   stop_is_asked = reload_is_asked = false;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = note_signal;
   action.sa_flags = SA_RESTART;
   for (std::size_t i = 0; i < kStopSignals.size(); ++i)

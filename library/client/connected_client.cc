@@ -146,7 +146,8 @@ class ConnectedClient final : public Client {
 
   // --- Called only on the loop ---
   // The submitter and the querier are created on first use, because a client may have the
-  // permission for only one of them. Whichever comes first also creates the connections (connections_).
+  // permission for only one of them. Whichever comes first also creates the connections
+  // (connections_).
   template <typename User, typename... More>
   User& made(kj::Own<User>& user, More... more) {
     if (user.get() != nullptr) return *user;
@@ -251,19 +252,21 @@ Task<Result<std::string>> ConnectedClient::wait_for_leader() {
   const auto began = seekers_.insert(clock.now());
   const auto tell_waiting = [this] {
     connections_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
-                        seekers_.empty() ? std::nullopt : std::optional(*seekers_.begin()));
+                              seekers_.empty() ? std::nullopt : std::optional(*seekers_.begin()));
   };
   tell_waiting();
   const std::chrono::nanoseconds until = *began + options_.patience;
   const auto why_not = [this] {
     return connections_->why_none_serves(ReplicaConnections::Purpose::kSubmit);
   };
-  while (!connections_->leader() && why_not().code() != ErrorCode::kPermission && clock.now() < until)
+  while (!connections_->leader() && why_not().code() != ErrorCode::kPermission &&
+         clock.now() < until)
     co_await connections_->when_changed().exclusiveJoin(clock.after(until - clock.now()));
   seekers_.erase(began);
   tell_waiting();
   if (const auto leader = connections_->leader()) co_return leader->address;
-  co_return fail(why_not().code(), connections_->what_is_wrong(ReplicaConnections::Purpose::kSubmit));
+  co_return fail(why_not().code(),
+                 connections_->what_is_wrong(ReplicaConnections::Purpose::kSubmit));
 }
 
 }  // namespace

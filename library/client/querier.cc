@@ -32,7 +32,8 @@ Querier::Querier(Seams seams, ReplicaConnections& connections, std::chrono::nano
       taste_(seams.random.uuid().low),
       pauses_(seams.random, kQueryPauseMin, kQueryPauseMax) {
   connections_.use_for(purpose_);
-  last_number_ = connections_.take_query_answers(waiter_, std::bind_front(&Querier::on_answers, this));
+  last_number_ =
+      connections_.take_query_answers(waiter_, std::bind_front(&Querier::on_answers, this));
   tasks_.add(follow_lines());
 }
 
@@ -60,8 +61,8 @@ std::chrono::nanoseconds Querier::unsent_age() const {
 }
 
 void Querier::tell_waiting() {
-  connections_.set_waiting(waiter_,
-                     open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
+  connections_.set_waiting(
+      waiter_, open_.empty() ? std::nullopt : std::optional(open_.begin()->second.since));
 }
 
 // A query has no effect, so it is sent again when its replica has disconnected or is silent (Q6).
@@ -231,10 +232,10 @@ void Querier::fail_late_queries() {
   while (next != open_.end() && seams_.clock.now() >= next->second.since + timeout_) {
     const auto late = next++;
     if (outlasts_timeout(late->second)) continue;
-    finish(late, fail(ErrorCode::kBusy, fmt::format("no answer to a {} within {} ms: {}",
-                                                    is_for_calls_ ? "call" : "query",
-                                                    timeout_ / std::chrono::milliseconds(1),
-                                                    what_is_wrong(late->second))));
+    finish(late,
+           fail(ErrorCode::kBusy,
+                fmt::format("no answer to a {} within {} ms: {}", is_for_calls_ ? "call" : "query",
+                            timeout_ / std::chrono::milliseconds(1), what_is_wrong(late->second))));
   }
 }
 

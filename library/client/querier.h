@@ -27,8 +27,8 @@ namespace varve {
 
 class Querier {
  public:
-  // `connections` must outlive the querier. `patience` is the timeout of each query. A querier for calls
-  // sends to the leader, or through a standby.
+  // `connections` must outlive the querier. `patience` is the timeout of each query. A querier for
+  // calls sends to the leader, or through a standby.
   Querier(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience,
           bool is_for_calls = false);
   ~Querier() noexcept(false) {}  // NOLINT(modernize-use-equals-default): it may throw

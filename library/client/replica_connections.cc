@@ -197,8 +197,7 @@ std::optional<ReplicaConnections::Leading> ReplicaConnections::leader() {
 
 bool ReplicaConnections::can_submit_to(Uuid replica) const {
   return std::ranges::any_of(lines_, [&](const Line& line) {
-    return is_of_journal(line) && line.state->replica == replica &&
-           line.is_for(Purpose::kSubmit);
+    return is_of_journal(line) && line.state->replica == replica && line.is_for(Purpose::kSubmit);
   });
 }
 
@@ -265,9 +264,7 @@ std::chrono::nanoseconds ReplicaConnections::election_timeout() const {
 
 bool ReplicaConnections::is_journal_replaced() const {
   if (nodes_are_foreign_) return true;
-  const auto is_foreign = [this](const Line& line) {
-    return line.state && !is_of_journal(line);
-  };
+  const auto is_foreign = [this](const Line& line) { return line.state && !is_of_journal(line); };
   return !journal_.is_nil() && 2 * std::ranges::count_if(lines_, is_foreign) > std::ssize(lines_);
 }
 

@@ -68,8 +68,8 @@ Task<void> ReplicaSearch::run() {
         co_await connections_.when_changed();
         continue;
       }
-      kj::Promise<void> look =
-          connections_.waits_since() ? seams_.clock.after(kSearchLook) : connections_.when_waiting();
+      kj::Promise<void> look = connections_.waits_since() ? seams_.clock.after(kSearchLook)
+                                                          : connections_.when_waiting();
       co_await connections_.when_changed().exclusiveJoin(kj::mv(look));
     } while (!is_needed() || seams_.clock.now() < next_at);
     if (seams_.clock.now() > ended + 2 * kSearchPauseMax) pauses.reset();

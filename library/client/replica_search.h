@@ -21,8 +21,8 @@ namespace varve {
 
 class ReplicaSearch {
  public:
-  // `connections` must outlive the search. Preconditions: connections.use_for() has been called, and
-  // replicas_meet_at(journal) is true.
+  // `connections` must outlive the search. Preconditions: connections.use_for() has been called,
+  // and replicas_meet_at(journal) is true.
   ReplicaSearch(Seams seams, JournalUrl journal, ReplicaConnections& connections);
   ~ReplicaSearch() noexcept(false) {}
   KJ_DISALLOW_COPY(ReplicaSearch);

@@ -45,7 +45,9 @@ Submitter::Submitter(Seams seams, SubmitQueue& queue, ReplicaConnections& connec
       shows_(std::move(shows)),
       round_pauses_(seams.random, kRoundPauseMin, kRoundPauseMax) {
   connections_.use_for(ReplicaConnections::Purpose::kSubmit);
-  connections_.on_answers = [this](submit_wire::Answers answers) { on_answers(std::move(answers)); };
+  connections_.on_answers = [this](submit_wire::Answers answers) {
+    on_answers(std::move(answers));
+  };
   tasks_.add(follow_lines());
 }
 
@@ -65,7 +67,7 @@ void Submitter::pump() {
   if (answered_.empty() && open_.empty()) queue_.tell_refused();
   watch_timeout();
   connections_.set_waiting(ReplicaConnections::Waiter::kSubmitter,
-                     open_.empty() ? std::nullopt : std::optional(open_.front().taken.since));
+                           open_.empty() ? std::nullopt : std::optional(open_.front().taken.since));
 }
 
 // Takes batches only until the window is full. Later transactions stay in the queue, where they

@@ -17,12 +17,13 @@ constexpr std::chrono::seconds kWatchIsKept{5};
 
 }  // namespace
 
-WatchSender::WatchSender(Seams seams, ReplicaConnections& connections, std::chrono::nanoseconds patience)
+WatchSender::WatchSender(Seams seams, ReplicaConnections& connections,
+                         std::chrono::nanoseconds patience)
     : seams_(seams),
       connections_(connections),
       timeout_(patience),
-      last_number_(
-          connections.take_query_answers(kWatcher, std::bind_front(&WatchSender::on_answers, this))) {
+      last_number_(connections.take_query_answers(
+          kWatcher, std::bind_front(&WatchSender::on_answers, this))) {
   connections_.use_for(ReplicaConnections::Purpose::kQuery);
   tasks_.add(follow_lines());
 }
@@ -165,7 +166,8 @@ std::optional<Error> WatchSender::why_to_give_up(const Open& open) const {
   if (Error why = connections_.why_none_serves(kPurpose); why.code() == ErrorCode::kPermission)
     return why;
   if (seams_.clock.now() < open.since + timeout_) return std::nullopt;
-  if (connections_.answering().empty()) return Error(ErrorCode::kBusy, connections_.what_is_wrong(kPurpose));
+  if (connections_.answering().empty())
+    return Error(ErrorCode::kBusy, connections_.what_is_wrong(kPurpose));
   return Error(ErrorCode::kBusy,
                open.problem ? open.problem->text() : "no replica has kept the watch");
 }

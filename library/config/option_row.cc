@@ -173,8 +173,7 @@ void OptionRow::set(AllOptions& all, const ConfigValue& value) const {
 std::string OptionRow::flag() const {
   if (key.empty() || key == "journal" || key.starts_with("replica.")) return "";
   std::string flag = "--" + key;
-  std::ranges::replace_if(
-      flag, [](char c) { return c == '.' || c == '_'; }, '-');
+  std::ranges::replace_if(flag, [](char c) { return c == '.' || c == '_'; }, '-');
   return flag;
 }
 

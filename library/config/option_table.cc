@@ -76,9 +76,9 @@ constexpr OptionRange kNodeName =
 constexpr OptionRange kNames =
     text_range("names", "a list of DNS names without wildcards", is_certificate_name);
 
-#define FIELD(path)                                                           \
-  OptionField {                                                               \
-#path, [](AllOptions & all) -> OptionField::Pointer { return &all.path; } \
+#define FIELD(path)                                                          \
+  OptionField {                                                              \
+    #path, [](AllOptions& all) -> OptionField::Pointer { return &all.path; } \
   }
 
 // A row has the fields, the range, the meaning, and the old spellings if there are any. The

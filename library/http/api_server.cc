@@ -144,8 +144,7 @@ class ApiServer::OnThread final : public IoPort::Part {
     }
     HttpStream stream(kj::mv(peer.is_admitted ? admitted : accepted.stream));
     if (!peer.is_admitted) stream.end_after_response();
-    kj::Promise<void> serving =
-        converse(peer, stream).catch_([](kj::Exception&&) {});
+    kj::Promise<void> serving = converse(peer, stream).catch_([](kj::Exception&&) {});
     if (!peer.is_admitted) serving = serving.exclusiveJoin(clock_.after(std::chrono::seconds(1)));
     co_await kj::mv(serving);
     if (!peer.is_admitted) --all_.refusing;
@@ -297,8 +296,8 @@ class ApiServer::OnThread final : public IoPort::Part {
   // The frame of a task has room for all its temporaries, and a thousand requests may wait. So the
   // reading has a task of its own.
   Task<std::expected<ApiRequest, ApiResponse>> read_request(Connection& peer, HttpStream& stream,
-                                                           ApiRoute route, const HttpHead& head,
-                                                           MemoryShare& share) {
+                                                            ApiRoute route, const HttpHead& head,
+                                                            MemoryShare& share) {
     const bool is_numbered = route == ApiRoute::kSubmit && (head.number || head.idempotency_key);
     std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
     if (early && head.awaits_continue) co_return std::unexpected(*std::move(early));

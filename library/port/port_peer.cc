@@ -13,7 +13,7 @@ PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, Pee
       logs_(logs),
       user_(roles.check_user == nullptr ? ok() : roles.check_user(*accepted.stream)),
       permissions_(user_ ? roles.of_client(accepted.identity.get())
-                    : PeerRights{false, false, false, ""}),
+                         : PeerRights{false, false, false, ""}),
       label_(peer_label(accepted, permissions_.name)),
       identity_(kj::mv(accepted.identity)) {}
 

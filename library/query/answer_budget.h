@@ -30,7 +30,7 @@ struct SharedAnswer {
   explicit SharedAnswer(Answer given) : answer(std::move(given)) {}
 
   const Answer answer;
-  std::uint64_t tag = 0;                   // of a watch; see SeenAnswer
+  std::uint64_t tag = 0;                     // of a watch; see SeenAnswer
   std::shared_ptr<const BudgetShare> share;  // of the AnswerBudget that has admitted it
   std::once_flag encoded;
   std::shared_ptr<const void> response;  // the encoding of the HTTP interface, for all its threads

@@ -158,8 +158,7 @@ std::uint64_t ChangeFinder::add(ChangeWait wait) {
     topic.parked.insert(number);
   else
     tasks_.add(admit(number, wait.wanted));
-  if (!std::exchange(has_rounds_, true))
-    tasks_.add(run_rounds().exclusiveJoin(check_freshness()));
+  if (!std::exchange(has_rounds_, true)) tasks_.add(run_rounds().exclusiveJoin(check_freshness()));
   return number;
 }
 

@@ -99,7 +99,8 @@ struct QueryRunner::Work {
 
   Work(View its_view, std::size_t size) : view(std::move(its_view)), items(size) {}
 
-  void answer_all(const Program& program, std::uint64_t bytes_max, const AnswerBudget& uncollected) {
+  void answer_all(const Program& program, std::uint64_t bytes_max,
+                  const AnswerBudget& uncollected) {
     ++workers;
     while (uncollected.held_bytes() <= kUncollectedBytesMax) {
       const std::size_t index = next++;

@@ -115,13 +115,11 @@ template <unsigned kShape, bool kOrEqual>
 // For one or two leading parts.
 constexpr auto kUnrolledCounts =
     []<unsigned... kIndex>(std::integer_sequence<unsigned, kIndex...>) {
-  return std::array{count_unrolled<(kIndex / 2) + 2, kIndex % 2 == 1>...};
-}
-(std::make_integer_sequence<unsigned, 12>());
+      return std::array{count_unrolled<(kIndex / 2) + 2, kIndex % 2 == 1>...};
+    }(std::make_integer_sequence<unsigned, 12>());
 constexpr auto kUnrolled = []<unsigned... kIndex>(std::integer_sequence<unsigned, kIndex...>) {
   return std::array{find_unrolled<kIndex + 2>...};
-}
-(std::make_integer_sequence<unsigned, 14>());
+}(std::make_integer_sequence<unsigned, 14>());
 
 struct PartsProbe {
   std::size_t key_bytes() const { return layout.key_bytes; }
@@ -225,8 +223,7 @@ using ProbeOfShape = UnrolledProbe<kCount, kShape - (1U << kCount)>;
 // For keys of one or two parts.
 constexpr auto kSideBySide = []<unsigned... kIndex>(std::integer_sequence<unsigned, kIndex...>) {
   return std::array{find_side_by_side<ProbeOfShape<kIndex + 2>>...};
-}
-(std::make_integer_sequence<unsigned, 6>());
+}(std::make_integer_sequence<unsigned, 6>());
 
 }  // namespace
 

@@ -63,7 +63,7 @@ class MapHeap {
     Hook of_dirty;
     Dirt dirt;
   };
-  template <Hook FreeRange::*kHook>
+  template <Hook FreeRange::* kHook>
   using List =
       boost::intrusive::list<FreeRange, boost::intrusive::member_hook<FreeRange, Hook, kHook>,
                              boost::intrusive::constant_time_size<false>>;

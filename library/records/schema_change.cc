@@ -70,8 +70,9 @@ std::string default_bytes(const SchemaField& field) {
   const auto value = field.getProto().getSlot().getDefaultValue();
   capnp::AnyStruct::Reader raw = value;
   const auto data = raw.getDataSection();
-  bool is_empty = data.size() < 2 || std::all_of(data.begin() + 2, data.end(),  // after its type
-                                                 [](kj::byte one) { return one == 0; });
+  bool is_empty = data.size() < 2 || std::all_of(
+                                         data.begin() + 2, data.end(),  // after its type
+                                         [](kj::byte one) { return one == 0; });
   if (value.isText()) {
     is_empty = value.getText().size() == 0;
   } else if (raw.getPointerSection().size() > 0) {

@@ -21,8 +21,7 @@ Task<void> keep_http_informed(SharedWithHttp& http, Clock& clock, ReplicaCore& c
                               const Election& election, std::function<bool()> hears_leader) {
   http.can_answer_calls = [&] { return core.reign() ? core.has_leader_lease() : hears_leader(); };
   KJ_DEFER(http.can_answer_calls = nullptr);  // the port outlives the replica
-  const kj::Promise<void> telling =
-      tell_http_each_txid(http, core).eagerlyEvaluate(nullptr);
+  const kj::Promise<void> telling = tell_http_each_txid(http, core).eagerlyEvaluate(nullptr);
   while (true) {
     http.stands_still = core.stands_still();
     http.is_current = !core.is_loading() && !core.unfit() && !core.trouble() && !election.problem();

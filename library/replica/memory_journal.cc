@@ -57,7 +57,7 @@ class MemoryDirectory {
   // Another user could put a link into a directory of theirs while Boost removes that directory.
   // Boost would then follow the link with this user's permissions.
   static void remove_if_own(const Path& path) {
-    struct stat facts {};
+    struct stat facts{};
     PathError ignored;
     if (::lstat(path.c_str(), &facts) == 0 && facts.st_uid == ::geteuid())
       boost::filesystem::remove_all(path, ignored);

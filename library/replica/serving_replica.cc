@@ -43,15 +43,15 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
                 [this] { return core_.is_loading(); }},
                options_.queries),
       context_{.state = [this] { return state(); },
-              .remembered =
-                  [this](const SubmissionId& id, RequestDigest digest) {
-                    return core_.clients().answer_unlogged(id, digest);
-                  },
-              .queue = choose_leader_queue(),
-              .queries = *this,
-              .machine = machine,
-              .named_replicas = options_.replicas,
-              .passes_calls = options_.forward},
+               .remembered =
+                   [this](const SubmissionId& id, RequestDigest digest) {
+                     return core_.clients().answer_unlogged(id, digest);
+                   },
+               .queue = choose_leader_queue(),
+               .queries = *this,
+               .machine = machine,
+               .named_replicas = options_.replicas,
+               .passes_calls = options_.forward},
       core_(seams, std::move(opener), std::move(config), machine, context_.queue, published,
             with_own_events(std::move(events))),
       election_(seams, core_, options_.election) {
@@ -114,7 +114,7 @@ Task<void> ServingReplica::report_load() {
                              load.oldest_age >= submit_wire::kReportInterval;
     const std::optional<ReplicaConnections::Leading> leader = connections_->leader();
     connections_->set_waiting(ReplicaConnections::Waiter::kLeaderSeeker,
-                        has_callers ? std::optional(now) : std::nullopt);
+                              has_callers ? std::optional(now) : std::nullopt);
     if (!leader || leader->channel.unsent_bytes() > 0) continue;
     told += load.turned_away;
     if (std::exchange(owes_report, has_callers) || has_callers)

@@ -106,7 +106,8 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
         LogLevel::kWarning,
         delivered.error().within("making a last image for the replicas of other builds").text());
   // The only holder may be the node in this process, so it stays until the image is fetched.
-  co_await wait_for_reports(seams.clock, kSuccessorTimeout + (seams.clock.now() - began), is_passed_on);
+  co_await wait_for_reports(seams.clock, kSuccessorTimeout + (seams.clock.now() - began),
+                            is_passed_on);
 }
 
 }  // namespace varve

@@ -139,9 +139,9 @@ void SubmitSession::begin_submitting(const submit_wire::Hello& hello) {
   bytes_max_ = thread_.state().transaction_bytes_max;
 }
 
-// Sends the directory and the ReplicaState whenever they change, so that the peer hears at once when
-// this replica becomes the leader (U6). The ReplicaState is also the heartbeat, which is sent only
-// while the peer may be waiting for something (U12).
+// Sends the directory and the ReplicaState whenever they change, so that the peer hears at once
+// when this replica becomes the leader (U6). The ReplicaState is also the heartbeat, which is sent
+// only while the peer may be waiting for something (U12).
 Task<void> SubmitSession::send_state() {
   std::optional<Epoch> told;
   std::optional<submit_wire::Directory> told_directory;

@@ -143,7 +143,8 @@ struct QueryAnswers {
 
 // --- On each connection ---
 
-// What a replica knows of its journal. It comes before the first ReplicaState, and after each change.
+// What a replica knows of its journal. It comes before the first ReplicaState, and after each
+// change.
 struct Directory {
   struct Replica {
     Uuid id;
@@ -178,8 +179,8 @@ struct Heartbeat {
 inline constexpr std::chrono::milliseconds kReportInterval{100};
 inline constexpr std::chrono::seconds kHeartbeatsFor{10};
 
-using Message = std::variant<Hello, Piece, Batch, ReplicaState, Answers, Refusal, QueryHello, Queries,
-                             QueryAnswers, Directory, Heartbeat>;
+using Message = std::variant<Hello, Piece, Batch, ReplicaState, Answers, Refusal, QueryHello,
+                             Queries, QueryAnswers, Directory, Heartbeat>;
 
 std::string encode(const Message& message);
 // Transactions, pieces and questions point into `bytes`.

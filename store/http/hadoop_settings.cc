@@ -33,7 +33,7 @@ std::string place_in(const std::string& file, const XmlElement& element) {
 }
 
 std::unexpected<Error> not_understood(const std::string& file, const XmlElement& element,
-                                     std::string_view why) {
+                                      std::string_view why) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", place_in(file, element), why));
 }
 

@@ -381,8 +381,7 @@ bool is_loopback_url(const std::string& url) {
 
 std::string printable_line(std::string_view text) {
   std::string line(text.substr(0, std::min<std::size_t>(text.find('\n'), 240)));
-  std::ranges::replace_if(
-      line, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(line, [](char c) { return c < ' ' || c > '~'; }, '?');
   return line;
 }
 

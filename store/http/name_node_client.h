@@ -45,9 +45,9 @@ template <typename T>
 using HdfsResult = std::expected<T, HdfsError>;
 
 // As TRY, for an HdfsResult.
-#define TRY_HDFS(expression)                                  \
-  do {                                                        \
-    if (const auto& try_result = (expression); !try_result)   \
+#define TRY_HDFS(expression)                                 \
+  do {                                                       \
+    if (const auto& try_result = (expression); !try_result)  \
       return std::unexpected<HdfsError>(try_result.error()); \
   } while (false)
 

@@ -26,9 +26,8 @@ class KnownAddressesTest : public ::testing::Test {
 
   // The first address, the error, or "late".
   std::string find(std::chrono::nanoseconds patience = std::chrono::microseconds(1)) {
-    auto finding = known_.find("j1").then([](Found&& found) {
-      return found ? found->front() : found.error().text();
-    });
+    auto finding = known_.find("j1").then(
+        [](Found&& found) { return found ? found->front() : found.error().text(); });
     return world_.wait(finding.exclusiveJoin(
         world_.clock().after(patience).then([] { return std::string("late"); })));
   }

@@ -38,7 +38,7 @@ class NewOwner : public testing::Test {
 
   void expect_owner_of_all(uid_t user, gid_t group) {
     for (const char* name : {"journal", "journal/file", "journal/mapped"}) {
-      struct stat facts {};
+      struct stat facts{};
       ASSERT_EQ(::stat(temp_.path(name).c_str(), &facts), 0) << name;
       EXPECT_EQ(facts.st_uid, user) << name;
       EXPECT_EQ(facts.st_gid, group) << name;

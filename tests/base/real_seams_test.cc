@@ -78,8 +78,7 @@ Task<std::string> say_hello(Network& network) {
 
 TEST(RealNetwork, connects_to_a_listener) {
   RealSeams real;
-  EXPECT_EQ(real.mailbox().run_until(say_hello(real.seams().network)),
-            "hello");
+  EXPECT_EQ(real.mailbox().run_until(say_hello(real.seams().network)), "hello");
 }
 
 bool is_kept_alive(kj::AsyncIoStream& stream) {
@@ -100,8 +99,8 @@ Task<std::pair<bool, bool>> both_ends_are_kept_alive(Network& network) {
 
 TEST(RealNetwork, asks_idle_peers_whether_they_are_there) {
   RealSeams real;
-  const auto [client, server] = real.mailbox().run_until(
-      both_ends_are_kept_alive(real.seams().network));
+  const auto [client, server] =
+      real.mailbox().run_until(both_ends_are_kept_alive(real.seams().network));
   EXPECT_TRUE(client);
   EXPECT_TRUE(server);
 }

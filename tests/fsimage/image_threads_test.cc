@@ -61,8 +61,8 @@ TEST_F(ImageThreads, give_the_same_bytes_as_the_simulation) {
   const Digest expected = digest_in_simulation();
   for (const unsigned workers : {1u, 2u, 5u}) {
     RealSeams real({.worker_threads = workers});
-    const auto digest = real.mailbox().run_until(
-        save_and_load(real.seams(), directory_.path(), large_));
+    const auto digest =
+        real.mailbox().run_until(save_and_load(real.seams(), directory_.path(), large_));
     ASSERT_TRUE(digest) << digest.error().text();
     EXPECT_EQ(*digest, expected);
     EXPECT_EQ(real_bytes(), simulated_);

@@ -123,9 +123,8 @@ void play_submitter(Bytes bytes) {
   thread.hear(kSeedState, {});
   FuzzedPeer peer(bytes);
   auto session = std::make_shared<SubmitSession>(thread, peer.take_stream());
-  kj::Promise<void> running = session->run({}, [] { return false; })
-                                  .ignoreResult()
-                                  .eagerlyEvaluate(nullptr);
+  kj::Promise<void> running =
+      session->run({}, [] { return false; }).ignoreResult().eagerlyEvaluate(nullptr);
   for (bool has_answered = true; has_answered;) {
     the_world().run_for(std::chrono::milliseconds(1));
     has_answered = queue.tell_refused();

@@ -320,7 +320,8 @@ TEST_F(ElectionTest, R45_a_release_is_sent_when_the_hold_is_over) {
   ASSERT_TRUE(holds(*leader));
   SimReplica& next = *replicas_[leader == replicas_[0].get() ? 1 : 0];
   bool done = false;
-  auto moving = leader->elections().transfer_to(next.election.name)
+  auto moving = leader->elections()
+                    .transfer_to(next.election.name)
                     .then([&done](Result<void>&&) { done = true; })
                     .eagerlyEvaluate(nullptr);
   for (int i = 0; i < 20'000 && !(done && holds(next)); ++i) {
@@ -335,8 +336,7 @@ TEST_F(ElectionTest, history_13_when_the_successor_dies_another_one_leads) {
   SimReplica* leader = next_after(nullptr);
   pass(seconds(1));
   SimReplica& next = *replicas_[leader == replicas_[0].get() ? 1 : 0];
-  auto moving = leader->elections().transfer_to(next.election.name)
-                    .eagerlyEvaluate(nullptr);
+  auto moving = leader->elections().transfer_to(next.election.name).eagerlyEvaluate(nullptr);
   while (leader->leads()) world().run_for(microseconds(10));
   next.kill();
   ASSERT_NE(next_after(&next, seconds(2)), nullptr);

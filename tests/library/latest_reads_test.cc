@@ -141,10 +141,9 @@ TEST_F(LatestReadsTest, R76_changes_beside_writes_skip_no_transaction) {
   Tasks pausing;
   for (std::uint32_t round = 1; round <= 5; ++round) {
     active_.submit_many(1);
-    pausing.add(
-        pause_elections(cluster_.client(3), {SimCluster::kJournal},
-                                                  SimCluster::address_of(2), round)
-            .then([](Result<void>&& paused) { EXPECT_TRUE(paused); }));
+    pausing.add(pause_elections(cluster_.client(3), {SimCluster::kJournal},
+                                SimCluster::address_of(2), round)
+                    .then([](Result<void>&& paused) { EXPECT_TRUE(paused); }));
     world().run_for(milliseconds(2));
     active_.submit_many(1500);
     active_.settle();

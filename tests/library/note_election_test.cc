@@ -363,7 +363,8 @@ class NotesInStore : public TwoByNotes {
 
 // Root has left these objects, or their blocks are bad.
 TEST_F(NotesInStore, R92_an_unreadable_object_costs_only_what_it_holds) {
-  const std::set<std::string> unreadable{kPauseObject, kOperatorRequestObject, note_object(Uuid{{1}})};
+  const std::set<std::string> unreadable{kPauseObject, kOperatorRequestObject,
+                                         note_object(Uuid{{1}})};
   for (const std::string& name : unreadable) all_.store().objects[name] = StoreBytes(1);
   std::size_t dead = 0;
   for (const ErrorCode code : {ErrorCode::kPermission, ErrorCode::kIo}) {
@@ -688,8 +689,9 @@ TEST_F(NotesInStore, a_transaction_goes_on_behind_a_checkpoint_record_without_ro
 }
 
 TEST_F(NotesInStore, a_wish_that_stays_is_granted_once) {
-  fail_calls(
-      [](const auto& call) { return call.verb == call.kRemove && call.name == kOperatorRequestObject; });
+  fail_calls([](const auto& call) {
+    return call.verb == call.kRemove && call.name == kOperatorRequestObject;
+  });
   ASSERT_TRUE(order_transfer("rm0", "rm1"));
   ASSERT_TRUE(world_.wait(all_[1].elections().transfer_to("rm0")));
   all_.rest(kNoteLease);
@@ -763,7 +765,9 @@ TEST(GoldenNotes, are_read) {
   EXPECT_EQ(note.replica.name, "rm0");
   EXPECT_EQ(note.lease, kNoteLease);
   EXPECT_TRUE(note.is_active());
-  EXPECT_EQ(decode_operator_request(as_bytes(golden_note("transfer"))).value_or(OperatorRequest()).to, "rm1");
+  EXPECT_EQ(
+      decode_operator_request(as_bytes(golden_note("transfer"))).value_or(OperatorRequest()).to,
+      "rm1");
   EXPECT_EQ(decode_pause(as_bytes(golden_note("pause"))).value_or(ElectionPause()).seconds, 600U);
 }
 

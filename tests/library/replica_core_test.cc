@@ -213,7 +213,8 @@ class CutTakeOverTest : public ReplicaCoreTest {
     cut_off("rm2", {3});
     const auto began = world().clock().now();
     std::optional<std::chrono::nanoseconds> took;
-    auto leading = b_.core().lead()
+    auto leading = b_.core()
+                       .lead()
                        .then([&](Result<Epoch>&& epoch) {
                          if (epoch) took = world().clock().now() - began;
                        })

@@ -65,7 +65,7 @@ class ServiceTest : public ::testing::Test {
                                std::chrono::seconds(10));
   }
   static auto action_of(int number) {
-    struct sigaction action {};
+    struct sigaction action{};
     ::sigaction(number, nullptr, &action);
     return action.sa_handler;
   }

@@ -287,9 +287,8 @@ TEST_F(WaitingCall, R107_keeps_its_lease_while_another_thread_waits_for_its_writ
 }
 
 TEST_F(WaitingCall, R107_keeps_its_lease_while_it_waits_for_a_view) {
-  EXPECT_TRUE(keeps_lease([this](Call& /*call*/) {
-    EXPECT_FALSE(replica_->view(AtLeast{TxId{1'000'000}, 3s}));
-  }));
+  EXPECT_TRUE(keeps_lease(
+      [this](Call& /*call*/) { EXPECT_FALSE(replica_->view(AtLeast{TxId{1'000'000}, 3s})); }));
 }
 
 TEST_F(WaitingCall, R107_keeps_its_lease_while_it_waits_for_a_query) {

@@ -50,7 +50,7 @@ class ZkServers : public ::testing::Test {
     EXPECT_TRUE(happens([&] { return server.removes > before; }));
     return outcome;
   }
-  int sum(std::atomic<int> FakeZooKeeper::*count) const {
+  int sum(std::atomic<int> FakeZooKeeper::* count) const {
     return servers_[0].*count + servers_[1].*count + servers_[2].*count;
   }
   static bool happens(const std::function<bool()>& condition) {

@@ -18,7 +18,8 @@ Task<Result<TxId>> find_start_image(Seams seams, JournalUrl url, const JournalSo
     tried = found->names;
     for (std::size_t i = tried.size(); i-- > 0;) {
       const auto image = co_await open_image(*found->directory, tried[i]);
-      const Result<ImagePoint> point = image.transform([](const auto& read) { return read->point(); });
+      const Result<ImagePoint> point =
+          image.transform([](const auto& read) { return read->point(); });
       if (point && point->namespace_id == log.namespace_id() && point->lineage == log.lineage())
         co_return point->position.txid;
       if (!point && point.error().code() != ErrorCode::kDamaged &&

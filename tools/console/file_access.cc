@@ -14,7 +14,7 @@ namespace varve {
 
 Result<void> copy_file_access(const std::string& original, const std::string& draft) {
   constexpr char kAcl[] = "system.posix_acl_access";
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(original.c_str(), &facts) != 0)
     return errno == ENOENT ? ok() : fail(os_error(errno, "looking at " + original));
   int problem = ::chown(draft.c_str(), facts.st_uid, facts.st_gid) == 0 ? 0 : errno;

@@ -217,8 +217,7 @@ class ClusterCheck {
       if (replica.info.role != wire::ReplicaRole::kStandby) continue;
       const StandbyProof::Verdict verdict = proof.judge(found, replica, found.redundancy());
       if (verdict.end == StandbyProof::End::kAwaited) patience = kStandbyProofTimeout;
-      if (verdict.end < StandbyProof::End::kAwaited)
-        patience = std::max(patience, kCatchUpTimeout);
+      if (verdict.end < StandbyProof::End::kAwaited) patience = std::max(patience, kCatchUpTimeout);
       state_.standbys.emplace_back(replica.info.name, verdict);
     }
     return patience;

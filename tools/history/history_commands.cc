@@ -111,8 +111,9 @@ BrowserPages::BrowserPages(const Viewer& viewer, HistoryPlace place, LinkedState
 kj::Promise<PageService::Answer> BrowserPages::answer(std::string path, std::string query) {
   if (!begins_with_secret(path, root_)) return Answer{.code = 403, .body = host_advice() + "\n"};
   if (path == root_) return Answer{200, "text/html; charset=utf-8", browser_html()};
-  return page(path.substr(root_.size()), std::move(query))
-      .then([](Result<std::string> made) { return answer_of(std::move(made)); });
+  return page(path.substr(root_.size()), std::move(query)).then([](Result<std::string> made) {
+    return answer_of(std::move(made));
+  });
 }
 
 Task<Result<std::string>> BrowserPages::page(std::string name, std::string query_text) {

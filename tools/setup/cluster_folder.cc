@@ -159,8 +159,7 @@ Path ClusterFolder::folder_of(const std::string& name) const {
   return name == kOperatorName ? home : home / name;
 }
 
-Path ClusterFolder::file_of(const std::string& name,
-                                           const std::string& suffix) const {
+Path ClusterFolder::file_of(const std::string& name, const std::string& suffix) const {
   if (name == kOperatorName) return home / (name + suffix);
   return home / name / ((is_host(name) ? "node" : "client") + suffix);
 }

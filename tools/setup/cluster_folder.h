@@ -78,7 +78,7 @@ struct ClusterFiles {
   bool revokes_later = false;  // the keys of the removed hosts are still needed
   std::vector<std::string> written;
   std::vector<Path> replaced;  // those of them that may have copies elsewhere
-  std::int64_t end_s = 0;                       // of the new certificates; 0: there are none
+  std::int64_t end_s = 0;      // of the new certificates; 0: there are none
   std::vector<std::string> warnings;
 };
 

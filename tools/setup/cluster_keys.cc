@@ -143,8 +143,8 @@ Result<std::vector<IssuedCertificate>> certificates_of(const ClusterFolder& fold
   for (auto one = first; one != end; ++one) all.push_back(folder.issued[one->second]);
   // file_of() takes a removed host for a client.
   const Path newest = path_exists(folder.home / name / kConfigFile)
-                                           ? folder.home / name / "node.pem"
-                                           : folder.file_of(name, ".pem");
+                          ? folder.home / name / "node.pem"
+                          : folder.file_of(name, ".pem");
   ASSIGN_OR_RETURN(const std::vector<std::string> files, versions_of_file(newest));
   const auto is_known = [&all](const std::string& text) {
     return std::ranges::count(all, text, &IssuedCertificate::text) > 0;

@@ -103,10 +103,9 @@ Result<void> write_client(ClusterFolder& folder, const std::string& name) {
 }
 
 // As `journalnode --check` on that host.
-Result<void> check_host(ClusterFolder& folder, const HostPort& host,
-                        const Path& place) {
-  ASSIGN_OR_RETURN(Invocation node,
-                   read_command_line({"--config", (place / kConfigFile).string()}, "", /*environment=*/{}));
+Result<void> check_host(ClusterFolder& folder, const HostPort& host, const Path& place) {
+  ASSIGN_OR_RETURN(Invocation node, read_command_line({"--config", (place / kConfigFile).string()},
+                                                      "", /*environment=*/{}));
   if (!host.is_loopback()) {
     node.config.node.directory = place.string();
     node.config.node.listen = fmt::format("{}:{}", host.host, host.port);
@@ -164,7 +163,8 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
                               "choose another domain",
                               path.string(), domain.front()));
     ASSIGN_OR_RETURN(const std::string text, contents_of(path));
-    if (changed_config_text(text, path.string(), change) != text) folder.done.others.push_back(host);
+    if (changed_config_text(text, path.string(), change) != text)
+      folder.done.others.push_back(host);
   }
   return ok();
 }

@@ -122,8 +122,8 @@ class StepList {
 
   void hand_to_clients(const std::string& file) {
     for (const std::string& name : files_.clients)
-      say(fmt::format("Before you continue, copy {} to where {} runs.",
-                      path(Path(name) / file), name));
+      say(fmt::format("Before you continue, copy {} to where {} runs.", path(Path(name) / file),
+                      name));
   }
 
   void hand_out_authorities() {
@@ -181,7 +181,8 @@ class StepList {
     constexpr std::size_t kNamedMax = 8;
     std::map<std::string, std::vector<std::string>> by_name;
     for (const Path& file : files_.replaced)
-      if (!named_.contains(file)) by_name[file.filename().string()].push_back(shell_word(file.string()));
+      if (!named_.contains(file))
+        by_name[file.filename().string()].push_back(shell_word(file.string()));
     if (!by_name.empty())
       say("These files have changed too. Renew any other copy that you have made:");
     for (const auto& [name, files] : by_name) {

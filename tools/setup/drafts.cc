@@ -30,7 +30,8 @@ constexpr char kUnfinishedFile[] = "unfinished";
 void remove_files_in(const Path& folder, int depth) {
   PathError failed;
   for (const auto& entry : boost::filesystem::directory_iterator(folder, failed)) {
-    if (depth > 0 && !boost::filesystem::is_symlink(entry.path(), failed)) remove_files_in(entry.path(), depth - 1);
+    if (depth > 0 && !boost::filesystem::is_symlink(entry.path(), failed))
+      remove_files_in(entry.path(), depth - 1);
     if (entry.path().filename() != kUnfinishedFile) boost::filesystem::remove(entry.path(), failed);
   }
 }
@@ -70,8 +71,7 @@ Result<void> sync_folder_of(const Path& path) {
 bool is_unfinished_folder(const Path& path) {
   PathError failed;
   return boost::filesystem::is_directory(path, failed) &&
-         (path_exists(path / kUnfinishedFile) ||
-          boost::filesystem::is_empty(path, failed));
+         (path_exists(path / kUnfinishedFile) || boost::filesystem::is_empty(path, failed));
 }
 
 Drafts::~Drafts() {
@@ -166,7 +166,7 @@ Result<void> Drafts::write(const Path& path, std::string_view text, const Path& 
 }
 
 bool Drafts::defers_sync_of(const Path& folder) {
-  struct stat about {};
+  struct stat about{};
   if (++syncs_ <= 500 || ::stat(folder.c_str(), &about) != 0) return false;
   deferred_.try_emplace(about.st_dev, folder);
   return true;

@@ -56,7 +56,7 @@ std::string step_for_removal(const std::string& old) {
 // For a missing folder the nearest folder above decides, because the program would create it there.
 bool belongs_to_root(const std::string& folder) {
   Path path = resolved(".", folder);
-  struct stat facts {};
+  struct stat facts{};
   while (::stat(path.c_str(), &facts) != 0 && path.has_relative_path()) path = path.parent_path();
   return facts.st_uid == 0;
 }

@@ -81,7 +81,8 @@ bool is_precious(const Path& output, const std::vector<std::string>& inputs) {
 
 void remove_if_empty(const Path& output) {
   PathError stays;
-  if (!boost::filesystem::is_symlink(output, stays) && boost::filesystem::file_size(output, stays) == 0)
+  if (!boost::filesystem::is_symlink(output, stays) &&
+      boost::filesystem::file_size(output, stays) == 0)
     boost::filesystem::remove(output, stays);
 }
 

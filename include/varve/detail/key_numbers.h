@@ -10,9 +10,7 @@
 namespace varve::detail {
 
 template <typename Key>
-concept HasParts = requires {
-  std::tuple_size<Key>::value;
-};
+concept HasParts = requires { std::tuple_size<Key>::value; };
 
 // A key that is no pair and no tuple has one part.
 template <typename Key>
@@ -45,14 +43,12 @@ bool part_can_hold([[maybe_unused]] const Given& given) {
     return whole <= given && whole >= given;  // == would give a warning
   } else if constexpr (requires {
                          requires HasParts<Part> && HasParts<Given>;
-                         requires kLeadingPartsMax<Part>
-                         == kLeadingPartsMax<Given>;
+                         requires kLeadingPartsMax<Part> == kLeadingPartsMax<Given>;
                          std::get<0>(given);
                        }) {
     return [&]<std::size_t... kIndex>(std::index_sequence<kIndex...>) {
       return (part_can_hold<std::tuple_element_t<kIndex, Part>>(std::get<kIndex>(given)) && ...);
-    }
-    (std::make_index_sequence<kLeadingPartsMax<Part>>());
+    }(std::make_index_sequence<kLeadingPartsMax<Part>>());
   } else {
     return true;
   }

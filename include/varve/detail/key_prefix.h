@@ -29,9 +29,7 @@ template <HasParts Key, std::size_t kPart>
 struct PartOfKey<Key, kPart> : std::remove_cvref<std::tuple_element_t<kPart, Key>> {};
 
 template <typename Given, typename Part>
-concept ConvertsToPart = requires {
-  static_cast<Part>(std::declval<OwnedKey<Given>>());
-};
+concept ConvertsToPart = requires { static_cast<Part>(std::declval<OwnedKey<Given>>()); };
 template <typename Part, typename Given>
 Part as_part(const Given& given) {
   return static_cast<Part>(Owned<std::decay_t<const Given&>>::of(given));
@@ -94,9 +92,7 @@ struct Match<Key, kIsPrefix, std::index_sequence<kIndex...>, Givens...> {
 
   static constexpr bool converts() { return (ConvertsToPart<Givens, Part<kIndex>> && ...); }
   static constexpr bool ends_with_text() {
-    return !kIsPrefix || requires(const Part<kLast>& text) {
-      text.compare(0, text.size(), text);
-    };
+    return !kIsPrefix || requires(const Part<kLast>& text) { text.compare(0, text.size(), text); };
   }
 
   static void narrow(RangeState& range, const Givens&... givens) {

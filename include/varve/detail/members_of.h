@@ -13,7 +13,8 @@ namespace varve::detail {
 template <typename Derived>
 struct AnyBaseOf {
   template <typename T>
-  requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>) operator T() const;
+    requires(std::is_base_of_v<T, Derived> && !std::is_same_v<T, Derived>)
+  operator T() const;
 };
 
 // Only the compiler's own name of a type shows that the type has no name.
@@ -29,28 +30,20 @@ constexpr bool is_unnamed_struct() {
 // A structured binding does not compile for a struct with an anonymous member.
 struct AnonymousMember {
   template <typename T>
-  requires(std::is_union_v<T> || is_unnamed_struct<T>()) operator T() const;
+    requires(std::is_union_v<T> || is_unnamed_struct<T>())
+  operator T() const;
 };
 
 // 0: the members cannot be counted safely, or one may have no name. A member may take only braces,
 // or only a value. Parentheses, unlike braces, do not reach into an array.
 template <typename T, typename... Before>
 constexpr std::size_t member_count() {
-  constexpr bool kIsPlain = std::is_class_v<T> && std::is_aggregate_v<T> && !requires {
-    T{AnyBaseOf<T>()};
-  };
-  constexpr bool kMayBeAnonymous = requires {
-    T(Before()..., AnonymousMember());
-  };
-  constexpr bool kTakesBraces = requires {
-    T{Before()..., {}};
-  };
-  constexpr bool kTakesValue = requires {
-    T{Before()..., AnyMember()};
-  };
-  constexpr bool kTakesAll = requires {
-    T(Before()...);
-  };
+  constexpr bool kIsPlain =
+      std::is_class_v<T> && std::is_aggregate_v<T> && !requires { T{AnyBaseOf<T>()}; };
+  constexpr bool kMayBeAnonymous = requires { T(Before()..., AnonymousMember()); };
+  constexpr bool kTakesBraces = requires { T{Before()..., {}}; };
+  constexpr bool kTakesValue = requires { T{Before()..., AnyMember()}; };
+  constexpr bool kTakesAll = requires { T(Before()...); };
   if constexpr (!kIsPlain || kMayBeAnonymous || sizeof...(Before) > 6)
     return 0;
   else if constexpr (kTakesBraces || kTakesValue)

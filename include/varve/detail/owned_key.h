@@ -31,13 +31,11 @@ concept CharPointer = std::is_same_v<T, const char*> || std::is_same_v<T, char*>
 // A pointer, a span, a std::string_view, or a reader of Cap'n Proto.
 template <typename T>
 concept KnownView = std::is_pointer_v<T> || std::ranges::borrowed_range<T> ||
-    std::derived_from<T, typename T::Reads::Reader>;
+                    std::derived_from<T, typename T::Reads::Reader>;
 
 // A text without a destructor has its bytes within itself, or points to them.
 template <typename T>
-concept PlainText = std::is_trivially_destructible_v<T> && requires(const T& text) {
-  text.cStr();
-};
+concept PlainText = std::is_trivially_destructible_v<T> && requires(const T& text) { text.cStr(); };
 
 // Cap'n Proto's own conversion to a std::string ends at the first zero byte.
 template <typename Text>
@@ -94,10 +92,12 @@ struct AnyMember {
 };
 struct ViewMember {
   template <typename T>
-  requires(!owns_its_bytes<T>()) operator T() const;
+    requires(!owns_its_bytes<T>())
+  operator T() const;
   // Without this one, the compiler would try the members of T.
   template <typename T>
-  requires(owns_its_bytes<T>()) operator T() const = delete;
+    requires(owns_its_bytes<T>())
+  operator T() const = delete;
 };
 
 // `Before`: an AnyMember for each member that was looked at.
@@ -107,10 +107,7 @@ constexpr bool has_view_member() {
   if constexpr (sizeof...(Before) == kMembersMax || !requires { T{Before()..., AnyMember()}; }) {
     return false;
   } else {
-    return requires {
-      T{Before()..., ViewMember()};
-    }
-    || has_view_member<T, Before..., AnyMember>();
+    return requires { T{Before()..., ViewMember()}; } || has_view_member<T, Before..., AnyMember>();
   }
 }
 
@@ -139,6 +136,6 @@ constexpr bool owns_its_bytes() {
 
 // The type is a view as a whole.
 template <typename T>
-concept AnyView = KnownView<T> ||(PlainText<T> && !owns_its_bytes<T>());
+concept AnyView = KnownView<T> || (PlainText<T> && !owns_its_bytes<T>());
 
 }  // namespace varve::detail

@@ -24,10 +24,9 @@ namespace varve::detail {
 enum class OnlyKey : std::uint8_t {};
 
 template <typename Key>
-concept NumberKey = (std::is_arithmetic_v<Key> && sizeof(Key) <= sizeof(std::uint64_t)) ||
-                    std::is_same_v<Key, OnlyKey> || requires {
-  capnp::schemas::EnumInfo<Key>::typeId;
-};
+concept NumberKey =
+    (std::is_arithmetic_v<Key> && sizeof(Key) <= sizeof(std::uint64_t)) ||
+    std::is_same_v<Key, OnlyKey> || requires { capnp::schemas::EnumInfo<Key>::typeId; };
 
 // The count of a key that is not plain is above each limit.
 template <typename Key>
@@ -37,12 +36,11 @@ template <typename First, typename Second>
 inline constexpr unsigned kPlainParts<std::pair<First, Second>> =
     kPlainParts<First> + kPlainParts<Second>;
 template <typename First, typename... Others>
-inline constexpr unsigned kPlainParts<std::tuple<First, Others...>> = (kPlainParts<First> + ... +
-                                                                       kPlainParts<Others>);
+inline constexpr unsigned kPlainParts<std::tuple<First, Others...>> =
+    (kPlainParts<First> + ... + kPlainParts<Others>);
 
 template <typename Key>
-concept PlainKey = kPlainParts<Key>
-<= KeyParts::kOfKeyMax;
+concept PlainKey = kPlainParts<Key> <= KeyParts::kOfKeyMax;
 
 // A plain key spares the compiler the search for views.
 template <typename Key>
@@ -131,8 +129,7 @@ Key plain_key_of(const KeyParts& parts, unsigned& next) {
   } else {
     return [&]<std::size_t... kIndex>(std::index_sequence<kIndex...>) {
       return Key{plain_key_of<std::tuple_element_t<kIndex, Key>>(parts, next)...};
-    }
-    (std::make_index_sequence<std::tuple_size_v<Key>>());
+    }(std::make_index_sequence<std::tuple_size_v<Key>>());
   }
 }
 

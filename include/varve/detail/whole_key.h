@@ -34,7 +34,7 @@ struct WholeKey {
 template <typename Key>
 concept HasText = WholeKey<Key>::kHasText;
 template <typename Key>
-concept TakenWhole = HasText<Key> || WholeNumber<Key> ||(PlainKey<Key>&& HasParts<Key>);
+concept TakenWhole = HasText<Key> || WholeNumber<Key> || (PlainKey<Key> && HasParts<Key>);
 
 // The compiler prefers its own conversion of a number to any other, so such a key has no overload
 // that takes the key itself.
@@ -60,9 +60,14 @@ class ConvertedKey {
  public:
   static constexpr bool kHasText = true;
 
-  ConvertedKey() requires std::default_initializable<Key> { keep(Key()); }
+  ConvertedKey()
+    requires std::default_initializable<Key>
+  {
+    keep(Key());
+  }
   template <ScalarArgument Given>
-  requires std::is_convertible_v<Given, Key> ConvertedKey(Given given) {
+    requires std::is_convertible_v<Given, Key>
+  ConvertedKey(Given given) {
     if constexpr (std::is_same_v<Key, std::string> && CharPointer<Given>)
       detail::add_plain(parts, std::string_view(given));
     else if constexpr (WholeNumber<Key>)
@@ -72,8 +77,8 @@ class ConvertedKey {
     parts.is_truncated = !detail::part_can_hold<Key>(given);
   }
   template <typename Given>
-  requires(!ScalarArgument<Given> && std::is_convertible_v<AsOwned<Given>, Key>)
-      ConvertedKey(Given&& given) {
+    requires(!ScalarArgument<Given> && std::is_convertible_v<AsOwned<Given>, Key>)
+  ConvertedKey(Given&& given) {
     parts.is_truncated = !detail::part_can_hold<Key>(given);
     if constexpr (PlainKey<Key> && std::is_same_v<OwnedKey<Given>, Key>)
       detail::add_plain(parts, given);
@@ -148,12 +153,12 @@ template <typename Number>
 struct ConvertedNumber {
   ConvertedNumber() = default;
   template <ScalarArgument Given>
-  requires std::is_convertible_v<Given, Number> ConvertedNumber(Given given)
+    requires std::is_convertible_v<Given, Number>
+  ConvertedNumber(Given given)
       : value(static_cast<Number>(given)), is_truncated(!detail::part_can_hold<Number>(given)) {}
   template <typename Given>
-  requires(!ScalarArgument<Given> && std::is_convertible_v<Given, Number>)
-      ConvertedNumber(Given&& given)
-      : value(std::forward<Given>(given)) {}
+    requires(!ScalarArgument<Given> && std::is_convertible_v<Given, Number>)
+  ConvertedNumber(Given&& given) : value(std::forward<Given>(given)) {}
   Number value{};
   bool is_truncated = false;
 };
@@ -168,7 +173,8 @@ template <typename Key, typename... Parts>
 struct WholeParts : ConvertedKey<Key> {
   static constexpr bool kHasText = (HasText<Parts> || ...) && !(std::is_array_v<Parts> || ...);
   using ConvertedKey<Key>::ConvertedKey;
-  WholeParts(PartOfWholeKey<Parts>... given) requires(kHasText || PlainKey<Key>)
+  WholeParts(PartOfWholeKey<Parts>... given)
+    requires(kHasText || PlainKey<Key>)
       : ConvertedKey<Key>(typename WholeParts::Unfilled(0)) {
     if constexpr (PlainKey<Key>)
       (add<Parts>(given), ...);
@@ -231,8 +237,8 @@ WholeParts<Key, Members...> whole_members(std::tuple<const Members&...>);
 template <typename Key>
 using WholeMembers = decltype(whole_members<Key>(members_of(std::declval<const Key&>())));
 template <typename Key>
-requires(!std::is_trivially_destructible_v<Key> && WholeMembers<Key>::kHasText) struct WholeKey<Key>
-    : WholeMembers<Key> {
+  requires(!std::is_trivially_destructible_v<Key> && WholeMembers<Key>::kHasText)
+struct WholeKey<Key> : WholeMembers<Key> {
   using Members = WholeMembers<Key>;
   using Members::Members;
 };

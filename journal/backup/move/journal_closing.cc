@@ -251,8 +251,9 @@ Task<Result<JournalEnding>> close_journal(Seams seams, JournalUrl url, TransferO
     if (code == ErrorCode::kLocked)
       co_return fail(written.error().within("stop the program that uses the journal first"));
     const bool has_other_candidate = code == ErrorCode::kFenced || code == ErrorCode::kBusy ||
-                           code == ErrorCode::kOutcomeUnknown;
-    if (!has_other_candidate) co_return fail(written.error().within("the journal may still be open"));
+                                     code == ErrorCode::kOutcomeUnknown;
+    if (!has_other_candidate)
+      co_return fail(written.error().within("the journal may still be open"));
     if (attempt == kClosingAttempts)
       co_return fail(written.error().within(
           "the journal may still be open; if your program calls lead(), stop that program first"));

@@ -155,7 +155,8 @@ Result<void> ElectionLink::take(StreamChannel& channel, const StreamMessage& mes
   if (message.head.stream_kind() == StreamKind::kRequest) {
     ASSIGN_OR_RETURN(wire::Request request, wire::decode_request(message.control()));
     if (auto* transfer = std::get_if<wire::TransferRequest>(&request)) {
-      answers_.add(answer(channel, message.head.number, callbacks_.transfer(std::move(transfer->to))));
+      answers_.add(
+          answer(channel, message.head.number, callbacks_.transfer(std::move(transfer->to))));
       return ok();
     }
     if (const auto* order = std::get_if<wire::ReplicaOrder>(&request)) {

@@ -68,7 +68,9 @@ class ElectionLinks final : public ReplicaLinks {
   ElectionLink* find(const std::string& address);
   const std::shared_ptr<Arbiter>& arbiter() const { return arbiter_; }
 
-  std::chrono::nanoseconds round_trip() const override { return bounded_round_trip(probes_.reach()); }
+  std::chrono::nanoseconds round_trip() const override {
+    return bounded_round_trip(probes_.reach());
+  }
   std::chrono::nanoseconds lease() const override { return lease_of(members_); }
   std::string_view meeting_place() const override { return "the journal nodes"; }
 

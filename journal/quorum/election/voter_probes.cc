@@ -192,7 +192,7 @@ std::optional<Error> VoterProbes::fence_above(Epoch epoch) const {
 }
 
 std::optional<Error> VoterProbes::reason_to_give_way(Epoch epoch,
-                                                      std::chrono::nanoseconds usual_wait) {
+                                                     std::chrono::nanoseconds usual_wait) {
   if (auto fenced = fence_above(epoch)) return fenced;
   const Configuration& configuration = links_.configuration();
   const std::chrono::nanoseconds round_trip = reach().usual;

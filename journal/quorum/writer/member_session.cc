@@ -353,10 +353,9 @@ Result<void> MemberSession::take_request(std::uint64_t number, wire::Request req
   auto* change = std::get_if<wire::ChangeRequest>(&request);
   if (change == nullptr)
     return fail(error(ErrorCode::kDamaged, "it asks the writer for what only a node can answer"));
-  tasks_.add(log_.change_members(std::move(*change))
-                 .then([this, number](wire::Answer&& answer) {
-                   channel_->send(control_head(StreamKind::kAnswer, number), wire::encode(answer));
-                 }));
+  tasks_.add(log_.change_members(std::move(*change)).then([this, number](wire::Answer&& answer) {
+    channel_->send(control_head(StreamKind::kAnswer, number), wire::encode(answer));
+  }));
   return ok();
 }
 

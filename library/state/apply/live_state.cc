@@ -125,7 +125,8 @@ Result<void> LiveState::finish_load() {
   TRY(finished);
   TRY(program_.finish_load());
   program_.residue().settle();
-  if (maps_ != nullptr) TRY(detail::MapSet::of(*maps_).check_constructor().transform_error(as_refusal));
+  if (maps_ != nullptr)
+    TRY(detail::MapSet::of(*maps_).check_constructor().transform_error(as_refusal));
   return check_loaded(machine_, image_checksums_);
 }
 

@@ -269,8 +269,7 @@ TEST_F(MemberChangeTest, a_learner_with_slow_syncs_gets_its_vote_under_load) {
   ASSERT_TRUE(rm_.open(options));
   ASSERT_TRUE(rm_.reign());
   cluster_.machine(4).disk().set_latency({.sync = milliseconds(500)});
-  const auto adding =
-      change_.add(SimCluster::address_of(4)).eagerlyEvaluate(nullptr);
+  const auto adding = change_.add(SimCluster::address_of(4)).eagerlyEvaluate(nullptr);
   const auto votes = [this] {
     const std::vector<Member>& all = rm_.quorum().configuration().members;
     return all.size() == 4 && all.back().role == MemberRole::kVoter;
@@ -384,8 +383,10 @@ TEST_F(MemberChangeTest, a_learner_that_dies_is_waited_for_and_then_reported) {
   cluster_.start(4);
   bool added = false;
   {
-    kj::Promise<void> adding = change_.add(SimCluster::address_of(4))
-                                   .then([&](Result<void>&& done) { added = done.has_value(); });
+    kj::Promise<void> adding =
+        change_.add(SimCluster::address_of(4)).then([&](Result<void>&& done) {
+          added = done.has_value();
+        });
     cluster_.world().run_ready();
     cluster_.kill(4);
     cluster_.world().wait(

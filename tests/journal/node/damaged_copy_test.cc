@@ -167,8 +167,7 @@ TEST_F(DamagedCopy, mending_from_a_member_that_stalls_holds_up_neither_promises_
   disk().flip_bits(file(finalized_name(TxId{1}, TxId{2})), 20);
   restart_node();
   const auto mending =
-      copy().damage().mend(TxId{1}, kj::heap<StalledFrames>())
-          .eagerlyEvaluate(nullptr);
+      copy().damage().mend(TxId{1}, kj::heap<StalledFrames>()).eagerlyEvaluate(nullptr);
   EXPECT_TRUE(honest_writer_goes_on("rm"));
   EXPECT_EQ(copy().log()->damaged().size(), 1u) << "it is not mended yet";
 }

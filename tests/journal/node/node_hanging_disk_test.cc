@@ -39,8 +39,7 @@ TEST_F(NodeHangingDisk, a_write_that_hangs_keeps_no_other_journal_waiting) {
   for (const char* name : {"slow", "quick"}) ASSERT_TRUE(format(name));
   ASSERT_TRUE(honest_writer_goes_on("slow"));
   hang_on("/slow/edits_", seconds(20));
-  kj::Promise<Result<void>> slow =
-      reign_once("slow").eagerlyEvaluate(nullptr);
+  kj::Promise<Result<void>> slow = reign_once("slow").eagerlyEvaluate(nullptr);
   for (int i = 0; i < 1000 && disk_.hang.met == 0; ++i) pass(milliseconds(1));
   ASSERT_GT(disk_.hang.met, 0u);
 

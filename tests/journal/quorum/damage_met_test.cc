@@ -120,9 +120,7 @@ TEST_F(DamageMet, on_two_members_does_not_end_a_read_when_the_third_comes_back) 
   ASSERT_TRUE(next.open());
   cluster_.kill(3);
   kj::Promise<std::optional<Result<void>>> reading =
-      read(next.journal()).then([](Result<void>&& done) {
-        return std::optional(std::move(done));
-      });
+      read(next.journal()).then([](Result<void>&& done) { return std::optional(std::move(done)); });
   reading = reading.eagerlyEvaluate(nullptr);
   pass(seconds(3));
   cluster_.start(3);

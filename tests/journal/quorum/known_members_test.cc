@@ -43,8 +43,9 @@ TEST(KnownMembersTest, are_the_old_or_the_new_ones_after_a_power_loss_at_any_ste
     bool written = false;
     {
       kj::Promise<void> writing =
-          write_known_members(world.disk(), "/images", next)
-              .then([&](Result<void>&& w) { written = w.has_value(); });
+          write_known_members(world.disk(), "/images", next).then([&](Result<void>&& w) {
+            written = w.has_value();
+          });
       world.wait(writing.exclusiveJoin(world.disk().when_crashed()));
     }
     if (written) break;

@@ -25,15 +25,14 @@ class QuorumFollowerTest : public ::testing::Test {
     while (seen_ < txid) {
       kj::Promise<bool> idle =
           cluster_.world().clock().after(std::chrono::minutes(1)).then([] { return false; });
-      kj::Promise<bool> more =
-          follower_.next().then([this](auto&& frames) {
-            if (!frames) return frames.error().code() == ErrorCode::kIo;
-            for (const FrameView& frame : *frames) {
-              EXPECT_EQ(frame.header->first(), seen_.next());
-              seen_ = frame.header->last();
-            }
-            return true;
-          });
+      kj::Promise<bool> more = follower_.next().then([this](auto&& frames) {
+        if (!frames) return frames.error().code() == ErrorCode::kIo;
+        for (const FrameView& frame : *frames) {
+          EXPECT_EQ(frame.header->first(), seen_.next());
+          seen_ = frame.header->last();
+        }
+        return true;
+      });
       if (!cluster_.world().wait(more.exclusiveJoin(kj::mv(idle)))) return false;
     }
     return true;

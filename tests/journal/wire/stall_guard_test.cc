@@ -18,11 +18,10 @@ constexpr std::chrono::seconds kPatience{10};
 class StallGuardTest : public ::testing::Test {
  protected:
   StallGuardTest() {
-    tasks_.add(
-        channel_.receive().then([](Result<StreamMessage>&&) {
-        }));
-    tasks_.add(when_stalled(world_.clock(), channel_, kPatience)
-                   .then([this](Error&& error) { ended_ = error; }));
+    tasks_.add(channel_.receive().then([](Result<StreamMessage>&&) {}));
+    tasks_.add(when_stalled(world_.clock(), channel_, kPatience).then([this](Error&& error) {
+      ended_ = error;
+    }));
   }
   ~StallGuardTest() noexcept override {}
 
@@ -122,8 +121,7 @@ TEST(BusyLoop, does_not_hold_up_heartbeats) {
   EndlessMessages messages;
   int beats = 0;
   bool stop = false;
-  const auto beating =
-      beat(real.seams().clock, beats, stop).eagerlyEvaluate(nullptr);
+  const auto beating = beat(real.seams().clock, beats, stop).eagerlyEvaluate(nullptr);
   real.mailbox().run_until(messages.send_until(stop));
   EXPECT_EQ(beats, 5);
   EXPECT_FALSE(messages.given_up());

@@ -154,8 +154,7 @@ TEST_F(StreamChannelTest, messages_in_random_splits_arrive_as_they_were_sent) {
     }
     std::vector<std::size_t> sizes(splits.begin(), splits.end());
     kj::Promise<void> writing =
-        write_in_pieces(std::move(bytes), std::move(sizes))
-            .eagerlyEvaluate(nullptr);
+        write_in_pieces(std::move(bytes), std::move(sizes)).eagerlyEvaluate(nullptr);
     std::vector<StreamMessage> kept;  // so that their memory is not used again
     for (std::size_t i = 0; i < payloads.size(); ++i) kept.push_back(receive_sound());
     world_.wait(kj::mv(writing));

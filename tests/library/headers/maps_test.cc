@@ -123,7 +123,7 @@ TEST_F(OddProgram, it_names_a_text_key_in_each_way_that_makes_a_string) {
   } plain;
   EXPECT_TRUE(state.tuples.empty() && !state.tuples.contains(std::tie(plain.folder, plain.name)));
 
-  bool (Files::Names::*const erase)(const std::string&) = &Files::Names::erase;
+  bool (Files::Names::* const erase)(const std::string&) = &Files::Names::erase;
   EXPECT_TRUE((state.names.*erase)("aa"));
 }
 

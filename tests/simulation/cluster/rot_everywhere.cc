@@ -106,9 +106,8 @@ LogPosition latest_start(const Logs& logs) {
 void check_reader(ClusterLife& life, const Logs& logs, QuorumReader& reader,
                   const LogPosition& frame) {
   std::optional<Error> ended;
-  kj::Promise<void> reading = read_to_an_error(reader).then([&](Error&& error) {
-    ended = std::move(error);
-  });
+  kj::Promise<void> reading =
+      read_to_an_error(reader).then([&](Error&& error) { ended = std::move(error); });
   life.world.wait(reading.exclusiveJoin(life.world.clock().after(std::chrono::seconds(60))));
   life.demand(7, ended.has_value(), [&] {
     return fmt::format("a reader tries for ever behind txid {}", reader.position().txid.value);

@@ -137,7 +137,8 @@ TEST_F(TwoReigns, R37_history_5_no_member_is_changed_before_the_reign_may_hold) 
   wire::ChangeRequest request;
   request.change = wire::RemoveMember{cluster_.copy(3).log()->disk_id()};
   bool changed = false;
-  auto changing = second_.quorum().change(std::move(request))
+  auto changing = second_.quorum()
+                      .change(std::move(request))
                       .then([&changed](Result<void>&& done) { changed = done.has_value(); })
                       .eagerlyEvaluate(nullptr);
   const nanoseconds from = second_.writer().hold()->from();

@@ -65,8 +65,7 @@ class WriterRules : public ::testing::Test {
   void add(unsigned number) { change({wire::AddMember{{number, 1}, node(number).address()}}); }
   void remove(unsigned number) { change({wire::RemoveMember{{number, 1}}}); }
   void change(wire::ChangeRequest request) {
-    tasks_.add(
-        writer_->change(std::move(request)).then([](Result<void>&&) {}));
+    tasks_.add(writer_->change(std::move(request)).then([](Result<void>&&) {}));
     pass();
   }
   std::size_t members() const { return writer_->configuration().members.size(); }

@@ -81,8 +81,7 @@ TEST_F(ThreeVoters, a_configuration_stands_at_the_txid_that_it_names) {
     wire::ChangeRequest request;
     request.change = wire::AddMember{Uuid{look, 9}, "nobody" + std::to_string(look) + ":8485"};
     clock.jump_at(static_cast<int>(look));
-    tasks_.add(
-        writer_->change(std::move(request)).then([](Result<void>&&) {}));
+    tasks_.add(writer_->change(std::move(request)).then([](Result<void>&&) {}));
     pass();
     EXPECT_EQ(members(), 3 + look);
     EXPECT_EQ(writer_->configuration().txid, writer_->end().txid)

@@ -139,8 +139,7 @@ void queries_are_answered(Stage& stage) {
         ask_query(stage, *sender, false, Latest{5s}, [answered] { *answered = true; });
     };
     ask();
-    stage.await(
-        "a query of " + sender->name() + " gets no answer", [&] { return *answered; }, ask);
+    stage.await("a query of " + sender->name() + " gets no answer", [&] { return *answered; }, ask);
   }
 }
 

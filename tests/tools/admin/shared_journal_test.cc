@@ -46,11 +46,10 @@ class SharedToolsTest : public SharedFixture {
                        [this](Task<void> working) { world_.wait(kj::mv(working)); });
   }
   kj::Promise<void> take_over(int process) {
-    return stand(process)
-        .then([this, process](Result<kj::Own<JournalWriter>>&& writer) {
-          ASSERT_TRUE(writer) << writer.error().text();
-          at(process).writer = kj::mv(*writer);
-        });
+    return stand(process).then([this, process](Result<kj::Own<JournalWriter>>&& writer) {
+      ASSERT_TRUE(writer) << writer.error().text();
+      at(process).writer = kj::mv(*writer);
+    });
   }
   static std::vector<std::uint64_t> txids(const Printed& shown) {
     std::vector<std::uint64_t> all;

@@ -27,12 +27,16 @@ concept LacksTextComparison =
     (ComparesWithAnyText<Right> || std::derived_from<Left, DisallowConstCopy>);
 
 template <typename Left, typename Right>
-bool operator==(const Left& left, const Right& right) requires LacksTextComparison<Left, Right> {
+bool operator==(const Left& left, const Right& right)
+  requires LacksTextComparison<Left, Right>
+{
   const StringPtr text = left;
   return text.operator==(right);
 }
 template <typename Left, typename Right>
-bool operator!=(const Left& left, const Right& right) requires LacksTextComparison<Left, Right> {
+bool operator!=(const Left& left, const Right& right)
+  requires LacksTextComparison<Left, Right>
+{
   return !(left == right);
 }
 
