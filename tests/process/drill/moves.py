@@ -1,16 +1,15 @@
 #!/usr/bin/env -S python3 -B
 """A Service with TLS and a purged log leaves its nodes and returns, by the steps of "Move a
 journal" in docs/operating/members.md. The program is examples/kv."""
-import re
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect
-from cluster import setting, start_zookeeper
+from deployment import configure, point_at, setting, start_zookeeper
 from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
 
-SHORT_LOG = "[replica]\nextra_transactions_kept = 0\nsegment_transactions_max = 3\n"
+SHORT_LOG = "extra_transactions_kept = 0\nsegment_transactions_max = 3\n"
 # No command orders a checkpoint on file://.
-CHECKPOINTS = "checkpoint_transactions = 8\ncheckpoint_waits_for_growth = false\n"
+CHECKPOINTS = "checkpoint_transactions = 8\ncheckpoint_waits_for_growth = false"
 # On file:// no node tells a client the port that the replica has chosen.
 REPLICA_PORT = 8599
 
@@ -20,7 +19,7 @@ class Moves(Stage):
         super().setUp()
         self.init()
         for file in map(file_of, HOSTS):
-            file.write_text(file.read_text().replace("[replica]\n", SHORT_LOG + CHECKPOINTS))
+            configure(file, SHORT_LOG + CHECKPOINTS)
         self.journal = setting(Path(ADMIN[1]), "journal")
         self.client = [*profile_of("anna"), "--timeout", PATIENCE_S]
         self.route = []
@@ -44,31 +43,23 @@ class Moves(Stage):
             expect(min(one["txid"] for one in log if "txid" in one) > txid, log[0])
         eventually(is_purged)
 
-    def stop_all(self):
-        for process in self.hosts.values():
-            process.terminate()
-        while self.hosts:
-            self.assertEqual(self.hosts.popitem()[1].wait(PATIENCE_S), 0)
-
     def move(self, target, hosts=HOSTS):
         self.write_until_purged()
         images = []
         if self.journal.startswith("file://"):
             [host] = self.hosts
             images = ["--images", file_of(host).parent.resolve() / "data/.images"]
-        self.stop_all()
+        self.deployment.stop(*self.hosts)
         for host in HOSTS:
-            self.hosts[host] = self.processes.start(f"node-{host}", self.bin / "journalnode",
-                                                    "--config", file_of(host))
+            self.deployment.start(host, self.bin / "journalnode", "--config", file_of(host))
         for host in HOSTS:
             eventually(page_of, host, "/healthz")
 
         self.varve("journal format", *ADMIN, "--from", self.journal, target, *images)
 
-        self.stop_all()
+        self.deployment.stop(*self.hosts)
         self.journal = target
-        for file in Path("cluster").glob("**/*.toml"):
-            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{target}"', file.read_text()))
+        point_at(target)
         self.start(*hosts)
         self.route = []
         if target.startswith("file://"):

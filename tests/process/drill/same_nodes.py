@@ -15,6 +15,7 @@ from typing import Any
 
 import formats
 from checks import PATIENCE_S, eventually, expect
+from deployment import configure
 from stage import ADMIN, HOSTS, Stage, file_of, main, page_of, profile_of
 from varve import Client, Error
 
@@ -95,8 +96,7 @@ class SameNodes(Stage):
         self.varve(" ".join(words[:2]), *ADMIN, *words[2:], *more)
 
     def change_host(self, step: str, host: str) -> None:
-        self.hosts[host].terminate()
-        self.assertEqual(self.hosts.pop(host).wait(PATIENCE_S), 0)
+        self.deployment.stop(host)
         set_key(file_of(host), quoted_in(step, 'journal = ".*?"'))
         images = Path(settings_of(file_of(host))["dir"], quoted_in(step, r"is (\S+) in its dir"))
         shutil.rmtree(images)
@@ -110,8 +110,7 @@ class SameNodes(Stage):
             self.skipTest("there is no promtool: scripts/setup --long installs it")
         self.init()
         for file in map(file_of, HOSTS):
-            file.write_text(file.read_text().replace(
-                "[replica]\n", f'[replica]\nbackup = "{Path.cwd()}/old-backup"\n'))
+            configure(file, f'backup = "{Path.cwd()}/old-backup"')
         self.begin()
         old = settings_of(Path(ADMIN[1]))["journal"]
         servers = [settings_of(file_of(host))["replica"]["api"] for host in HOSTS]

@@ -1,87 +1,40 @@
 """The hosts and the clients of one cluster. Their files are in the working directory."""
 import dataclasses
-import http.client
-import os
-import re
 import shutil
-import socket
 import tomllib
 from pathlib import Path
 
-from checks import PATIENCE_S, Failure, Mismatch, Skip, eventually, expect, expect_equal
+from checks import PATIENCE_S, Failure, eventually, expect, expect_equal
+from deployment import (PROFILE, SMALL_LOG, Deployment, append, configure, file_of, get, port_of,
+                        setting)
 from http_clients import HttpClient
 from ledger import ACCOUNTS, FOUNDER, Client, Ledger
-
-SMALL_LOG = '[log]\nsegment_bytes = "1MiB"\ndisk_reserve_bytes = "1MiB"\nprepared_segments = 1\n'
-
-
-def get(port, path, timeout_s=PATIENCE_S):
-    """The status code and the body of a page on this machine."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout_s)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    except OSError as error:
-        raise Mismatch(f"GET {path} at port {port}: {error}") from None
-    finally:
-        connection.close()
-
-
-def start_zookeeper(processes):
-    """Returns the address below which the test may make journals."""
-    jar = Path("/usr/share/java/zookeeper.jar")
-    if not jar.exists():
-        raise Skip("there is no ZooKeeper: scripts/setup --stores installs it")
-    port = 8481  # tests/manual/own_ports keeps it free, and no host uses it
-    Path("zoo.cfg").write_text(f"clientPortAddress=127.0.0.1\nclientPort={port}\n"
-                               "dataDir=zookeeper\nadmin.enableServer=false\nmaxClientCnxns=0\n")
-    processes.start("zookeeper", "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                    "-XX:-UsePerfData", "-cp", jar,
-                    "org.apache.zookeeper.server.ZooKeeperServerMain", "zoo.cfg")
-    os.environ["VARVE_ZK_AUTH"] = "varve:dummy-password"
-
-    def serves():
-        try:
-            # A server that is still starting may accept a connection and never answer it.
-            with socket.create_connection(("127.0.0.1", port), timeout=5) as link:
-                link.sendall(b"srvr")
-                expect("Mode: standalone" in link.makefile().read(), "ZooKeeper does not serve")
-        except OSError as error:
-            raise Mismatch(f"ZooKeeper: {error}") from None
-    eventually(serves)
-    return f"zk://127.0.0.1:{port}/varve"
 
 
 class Host:
     """A folder of `varve cluster`, and the process that runs from it."""
 
-    def __init__(self, name):
-        self.name = name
-        self.folder = Path("cluster", name)
-        self.config = self.folder / "journalnode.toml"
+    def __init__(self, deployment, name):
+        self.deployment, self.name = deployment, name
+        self.config = file_of(name)
+        self.folder = self.config.parent
         self.node = setting(self.config, "listen")
-        self.http_port = int(setting(self.config, "http").split(":")[1])
+        self.http_port = port_of(self.config, "http")
         self.api = tomllib.loads(self.config.read_text()).get("replica", {}).get("api")
         self.version = 1
-        self.process = None
+
+    @property
+    def process(self):
+        return self.deployment.running.get(self.name)
 
     def stop(self):
-        self.process.terminate()
-        expect_equal(self.process.wait(PATIENCE_S), 0, f"the exit status of {self.name}")
-        self.process = None
+        self.deployment.stop(self.name)
 
     def kill(self):
-        self.process.kill()
-        self.process.wait()
-        self.process = None
+        self.deployment.kill(self.name)
 
     def lose_disk(self):
         shutil.rmtree(self.folder / "data")
-
-
-def setting(file, key):
-    return re.search(rf'^{key} = "(.*)"', file.read_text(), re.MULTILINE)[1]
 
 
 @dataclasses.dataclass
@@ -99,6 +52,7 @@ class Cluster:
     def __init__(self, varve, bank, processes, failures, size, store=None, arbiter=None):
         self.varve, self.bank, self.processes, self.failures = varve, bank, processes, failures
         self.size, self.store, self.arbiter = size, store, arbiter
+        self.deployment = Deployment(varve.path, processes)
         self.hosts = []
         self.clients = []
         self.ledger = Ledger()
@@ -109,23 +63,15 @@ class Cluster:
 
     @property
     def journal(self):
-        return setting(Path("cluster/profile.toml"), "journal")
-
-    def point_at(self, journal):
-        """Writes the journal's address into each configuration and each profile."""
-        for file in Path("cluster").glob("**/*.toml"):
-            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{journal}"',
-                                   file.read_text()))
+        return setting(PROFILE, "journal")
 
     def install(self, name):
-        host = Host(name)
-        text = host.config.read_text()
+        host = Host(self.deployment, name)
         if self.arbiter and len(self.hosts) < self.size:  # `cluster add` copies the key
-            text = text.replace("[replica]\n", f'[replica]\narbiter = "{self.arbiter}"\n')
+            configure(host.config, f'arbiter = "{self.arbiter}"')
         # The lead moves among all hosts, so the life has leaders with 2 threads and with none.
-        threads = 0 if len(self.hosts) % 2 else 2
-        text = text.replace("[replica]\n", f"[replica]\nio_threads = {threads}\n")
-        host.config.write_text(text + SMALL_LOG)
+        configure(host.config, f"io_threads = {0 if len(self.hosts) % 2 else 2}")
+        append(host.config, SMALL_LOG)
         self.hosts.append(host)
         return host
 
@@ -133,8 +79,7 @@ class Cluster:
         return [host for host in self.hosts if host.process]
 
     def start(self, host):
-        host.process = self.processes.start(host.name, *self.bank.words, "serve", host.config,
-                                            host.version)
+        self.deployment.start(host.name, *self.bank.words, "serve", host.config, host.version)
 
     def start_stopped_hosts(self):
         for host in self.hosts:
@@ -167,14 +112,8 @@ class Cluster:
 
     def leader(self):
         """Waits until one of the running hosts leads, and all others can take over."""
-        def elected():
-            self.check_processes()
-            [status] = self.varve.poll("ha status")
-            able = {one["name"] for one in status["replicas"] if one["can_take_over"]}
-            hosts = {host.name: host for host in self.running()}
-            expect_equal(able | {status["leader"]}, set(hosts), "the replicas that can lead")
-            return hosts[status["leader"]]
-        return eventually(elected)
+        hosts = {host.name: host for host in self.running()}
+        return hosts[self.deployment.leader(hosts, self.check_processes)]
 
     def wait_for_clients(self, txid):
         """Then the ledger is complete up to that txid."""

@@ -13,7 +13,7 @@ from typing import Any
 
 import formats
 from checks import PATIENCE_S, Failure, Mismatch, expect
-from cluster import get
+from deployment import get
 from programs import find_promtool, run
 from ward import File, Host, Ward
 

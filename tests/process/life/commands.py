@@ -11,7 +11,7 @@ from typing import Any
 
 import ward as wards
 from checks import PATIENCE_S, Failure, Failures, Skip, eventually, expect, expect_equal
-from cluster import get
+from deployment import get, point_at
 from faults import in_new_cluster, isolate, parser_of_programs
 from programs import run
 from ward import Ward
@@ -150,12 +150,12 @@ class Operator:
         host.config.write_text(text)
         folder = Path(journal.partition("://")[2]).parent
         host.configure(f'images = "{folder}/images"')
-        self.ward.point_at(journal)
+        point_at(journal)
         host.start()
         eventually(run, self.ward.bin / "varve", "submit", "--replica", host.address, "--timeout",
                    "5", "--text", "x")
         self.stop_all()
-        self.ward.point_at(self.first_journal)
+        point_at(self.first_journal)
 
 
 def wait_for_standbys(operator: Operator) -> None:

@@ -7,9 +7,7 @@ import dataclasses
 import itertools
 import os
 import re
-import resource
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -21,9 +19,9 @@ import columns
 import injections as faults
 import ward as wards
 from checks import Failure, Failures, Mismatch, Skip, brief, eventually, expect
-from cluster import get
+from deployment import get
 from columns import OUTAGES, Column, Harm, Tool
-from programs import Processes, run
+from programs import Processes, prepare_this_process, run
 
 AGREE_S = 10  # a look that begins this long after the fault must show it
 ANSWER_S = 90  # all looks have ended by then
@@ -311,10 +309,7 @@ def isolate(is_inside):
             sys.exit(77)
         os.execvp("unshare", ["unshare", "-mn", sys.executable, "-B", *sys.argv, "--inside"])
     run("ip", "link", "set", "lo", "up")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    for name in [name for name in os.environ if name.startswith("VARVE_")]:
-        del os.environ[name]
+    prepare_this_process()
 
 
 def main():

@@ -13,7 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 from checks import PATIENCE_S, Mismatch, Skip, eventually, expect
-from cluster import get, setting, start_zookeeper
+from deployment import configure, get, point_at, setting, start_zookeeper
 from stage import ADMIN, HOSTS, Stage, file_of, main, metrics_of, printed_entries
 
 HANG_TIME_S = 3
@@ -27,16 +27,6 @@ io_threads = 2"""
 
 def fault(host: str, name: str) -> Path:
     return file_of(host).with_name(name)
-
-
-def configure(host: str, lines: str) -> None:
-    text = file_of(host).read_text()
-    file_of(host).write_text(text.replace("[replica]\n", f"[replica]\n{lines}\n"))
-
-
-def point_at(journal: str) -> None:
-    for file in Path("cluster").glob("**/*.toml"):
-        file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{journal}"', file.read_text()))
 
 
 def page(host: str, path: str) -> tuple[int, str]:
@@ -59,8 +49,8 @@ class FaultyStage(Stage):
                        "--enable-native-access=ALL-UNNAMED", "-cp", class_path,
                        Path(__file__).with_name("Faulty.java")]
         for host in hosts:
-            self.hosts[host] = self.processes.start(host, *program, file_of(host),
-                                                    file_of(host).parent, 1, *self.backup)
+            self.deployment.start(host, *program, file_of(host), file_of(host).parent, 1,
+                                  *self.backup)
 
     def begin_on(self, kind: str, lines: str = "", hosts: list[str] = HOSTS) -> str:
         """Starts the hosts on that kind of journal, and returns the leader."""
@@ -77,13 +67,14 @@ class FaultyStage(Stage):
                 self.skipTest(str(skip))
             self.zookeeper = self.processes.started[-1]
         for number, host in enumerate(hosts):
-            configure(host, lines)
+            configure(file_of(host), lines)
             if kind == "daemons":
                 self.processes.start(f"{host}.node", self.bin / "journalnode", "--config",
                                      file_of(host))
                 eventually(expect_page, host, "/healthz", 200)
                 file_of(host).write_text(re.sub(r"(?m)^node = .*\n", "", file_of(host).read_text()))
-                configure(host, f'node = false\nhttp = "127.0.0.1:{8482 + 10 * number}"')
+                configure(file_of(host),
+                          f'node = false\nhttp = "127.0.0.1:{8482 + 10 * number}"')
         self.daemons = self.processes.started[-len(hosts):]
         self.start(*hosts)
         if kind == "file":
@@ -128,7 +119,7 @@ class OneHost(FaultyStage):
     def test_a_node_without_a_journal_asks_for_a_restart_when_its_volume_comes(self) -> None:
         [host] = HOSTS[:1]
         self.init(hosts=[host])
-        configure(host, QUICK)
+        configure(file_of(host), QUICK)
         self.processes.start(host, self.bin / "journalnode", "--config", file_of(host))
         eventually(expect_page, host, "/healthz", 200)
         directory = Path(setting(file_of(host), "dir"))

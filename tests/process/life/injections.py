@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from checks import Mismatch, eventually, expect
-from cluster import get
+from deployment import get
 from programs import run
-from ward import RESERVE_BYTES, Disk, Host, Shared, Ward, kill
+from ward import RESERVE_BYTES, Disk, Host, Shared, Ward
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 HANG_TIME_S = 30  # the default
@@ -315,7 +315,8 @@ def zookeeper_is_frozen(ward: Ward, _host: Host) -> contextlib.AbstractContextMa
 
 @contextlib.contextmanager
 def zookeeper_is_killed(ward: Ward, _host: Host) -> Iterator[None]:
-    kill(ward.zookeeper)
+    ward.zookeeper.kill()
+    ward.zookeeper.wait()
     yield
     ward.start_zookeeper()
 

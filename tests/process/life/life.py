@@ -4,9 +4,7 @@ import argparse
 import contextlib
 import os
 import re
-import resource
 import shutil
-import signal
 import sys
 import tempfile
 import time
@@ -15,8 +13,9 @@ from pathlib import Path
 import story
 from browser import Browser
 from checks import Failures, Skip, expect_equal
-from cluster import Cluster, start_zookeeper
-from programs import CppBank, JavaBank, Processes, Varve, find_promtool
+from cluster import Cluster
+from deployment import need_zk_back_end, start_zookeeper
+from programs import CppBank, JavaBank, Processes, Varve, find_promtool, prepare_this_process
 from record import Record
 from survey import IN_THE_STORY, Survey
 
@@ -59,8 +58,7 @@ def live(arguments, failures, at_exit):
         at_exit.callback(browser.close)
     set_up = {"size": 3}
     if life in ("pair", "zk"):
-        if not list(arguments.bin.parent.glob("**/libvarve_store_zk-*.so")):
-            raise Skip("the back end for zk:// is not built: see scripts/setup --stores")
+        need_zk_back_end(arguments.bin)
         zookeeper = start_zookeeper(processes)
         set_up = {"size": 2} | ({"store": zookeeper} if life == "zk" else
                                 {"arbiter": f"{zookeeper}/arbiter"})
@@ -98,10 +96,7 @@ def live(arguments, failures, at_exit):
 
 def main():
     arguments = parse_arguments()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    for name in [name for name in os.environ if name.startswith("VARVE_")]:
-        del os.environ[name]
+    prepare_this_process()
     directory = Path(tempfile.mkdtemp(prefix="varve-life-"))
     os.chdir(directory)
     failures = Failures()

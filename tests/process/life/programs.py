@@ -1,14 +1,24 @@
 """The programs under test: the tools of Varve, and the bank in C++ or in Java."""
 import json
 import os
+import resource
 import shlex
 import shutil
+import signal
 import subprocess
 import tempfile
 from pathlib import Path
 
 import formats
 from checks import PATIENCE_S, Failure, Skip, expect
+
+
+def prepare_this_process():
+    """SIGTERM runs the clean-up. No child writes a core file, or gets the user's settings."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    for name in [name for name in os.environ if name.startswith("VARVE_")]:
+        del os.environ[name]
 
 
 def run(*words, status=0):

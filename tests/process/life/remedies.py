@@ -8,7 +8,7 @@ import shutil
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect, expect_equal
-from cluster import get, setting
+from deployment import get, setting
 from stage import ADMIN, HOSTS, Stage, file_of, main, printed_entries, profile_of
 
 SEED = int(os.environ.get("VARVE_FIRST_SEED", "1"))

@@ -7,7 +7,7 @@ import urllib.parse
 import formats
 import readers
 from checks import Failure, eventually, expect, expect_equal
-from cluster import get
+from deployment import get
 from ledger import FOUNDER
 
 

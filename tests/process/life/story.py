@@ -7,20 +7,21 @@ from pathlib import Path
 import formats
 import keys
 from checks import PATIENCE_S, Failure, Mismatch, eventually, expect, expect_equal
+from deployment import HOSTS, PROFILE, point_at
 from ledger import ACCOUNTS
 from programs import run
 
 
 def start(cluster):
     varve = cluster.varve
-    names = [f"{letter}.localhost" for letter in "abc"[:cluster.size]]
+    names = HOSTS[:cluster.size]
     cluster.founding_varve("cluster init", "--program", "bank", *names)
     cluster.founding_varve("cluster client", "--read", "--write", *ACCOUNTS)
-    os.environ["VARVE_PROFILE"] = str(Path("cluster/profile.toml").resolve())
+    os.environ["VARVE_PROFILE"] = str(PROFILE.resolve())
     for name in names:
         cluster.install(name)
     if cluster.store:
-        cluster.point_at(f"{cluster.store}/main")
+        point_at(f"{cluster.store}/main")
     cluster.start_stopped_hosts()
     if cluster.store:
         varve("journal format")
@@ -222,8 +223,7 @@ def fill_journal(cluster, *commands):
         # The life goes on, with daemons in place of the services until the commands have ended.
         for host in cluster.hosts:
             host.kill()
-            host.process = cluster.processes.start(host.name, cluster.varve.journalnode,
-                                                   "--config", host.config)
+            cluster.deployment.start(host.name, cluster.varve.journalnode, "--config", host.config)
         run_remaining_commands()
         for host in cluster.hosts:
             host.stop()
@@ -244,7 +244,7 @@ def restore(cluster):
         host.lose_disk()
     cluster.ledger.forget_after(cluster.backup)
     if cluster.store:
-        cluster.point_at(f"{cluster.store}/restored")
+        point_at(f"{cluster.store}/restored")
     fill_journal(cluster, ("restore", "backup", cluster.journal))
     resume(cluster)
 
@@ -257,7 +257,7 @@ def move(cluster):
         host.stop()
     old, between = cluster.journal, Path("between/journal").resolve()
     between.parent.mkdir()
-    cluster.point_at(old.rsplit("/", 1)[0] + "/moved")
+    point_at(old.rsplit("/", 1)[0] + "/moved")
     fill_journal(cluster, ("journal format", "--from", old, f"file://{between}"),
                  ("journal format", "--from", f"file://{between}", cluster.journal))
     resume(cluster)

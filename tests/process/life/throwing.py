@@ -21,7 +21,7 @@ from pathlib import Path
 
 import stage
 from checks import PATIENCE_S, Failure, eventually, expect, expect_equal
-from cluster import start_zookeeper
+from deployment import configure, start_zookeeper
 from programs import run
 from stage import ADMIN, HOSTS, Output, Stage, file_of
 from varve import Client, Error, Refused
@@ -167,8 +167,7 @@ class Tills(Stage):
 
     def start(self, *hosts: str, build: str = "flawed") -> None:
         for host in hosts:
-            self.hosts[host] = self.processes.start(host, *self.program, "serve", file_of(host),
-                                                    build)
+            self.deployment.start(host, *self.program, "serve", file_of(host), build)
 
     def format(self, hosts: Sequence[str]) -> str:
         self.start(*hosts)
@@ -223,9 +222,7 @@ class Throwing(Tills):
         leader = self.leader()
         for host in sorted(self.hosts, key=lambda one: (one == leader) != leader_first):
             self.note(f"{host} gets the {build} build")
-            process = self.hosts.pop(host)
-            process.terminate()
-            expect_equal(process.wait(PATIENCE_S), 0, f"the exit status of {host}")
+            self.deployment.stop(host)
             self.start(host, build=build)
             if build == "fixed":
                 self.leader()
@@ -287,9 +284,7 @@ class Throwing(Tills):
         self.init(hosts=HOSTS[:2])
         arbiter = start_zookeeper(self.processes) + "/arbiter"
         for host in HOSTS[:2]:
-            text = file_of(host).read_text()
-            file_of(host).write_text(
-                text.replace("[replica]\n", f'[replica]\narbiter = "{arbiter}"\n'))
+            configure(file_of(host), f'arbiter = "{arbiter}"')
         self.live(HOSTS[:2])
 
 

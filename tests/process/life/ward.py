@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Any
 
 import formats
-from checks import PATIENCE_S, Skip, eventually, expect
-from cluster import get, setting, start_zookeeper
+from checks import PATIENCE_S, eventually, expect
+from deployment import (HOSTS, PROFILE, Deployment, configure, file_of, get, need_zk_back_end,
+                        point_at, port_of, setting, start_zookeeper)
 from programs import Processes, run
 
 DISK_BYTES = 2 << 30  # sparse; the doctor warns of a disk with less than 1 GiB of room
@@ -52,63 +53,52 @@ class Host(Disk):
     def __init__(self, ward: "Ward", name: str, group: int) -> None:
         super().__init__(ward, name)
         self.group = group
-        self.config = self.replica_config = self.folder / "journalnode.toml"
+        self.config = self.replica_config = file_of(name).resolve()
         self.node = setting(self.config, "listen")
         # The firewall must know the replica's port.
-        replica_port = int(self.node.split(":")[1]) + 1
+        replica_port = port_of(self.config, "listen") + 1
         self.address = f"{name}:{replica_port}"  # of the replica
         text = self.config.read_text().replace(':0"', f':{replica_port}"') + LOG
         self.config.write_text(text)
         self.ports = re.findall(r'(?m)^(?:listen|api) = ".*:(\d+)"', text)
-        self.node_page = self.replica_page = int(setting(self.config, "http").split(":")[1])
+        self.node_page = self.replica_page = port_of(self.config, "http")
         if ward.has_daemons:
             self.replica_page += 2  # ZooKeeper has the port between
             self.replica_config = self.folder / "replica.toml"
             text = re.sub(r"(?m)^node = .*\n", "", text)
-            own = f'node = false\nhttp = "127.0.0.1:{self.replica_page}"\n'
-            text = text.replace("[replica]\n", f"[replica]\n{own}")
             text = re.sub(r"(?m)^dir = .*", f'dir = "{self.folder}/replica"', text)
             self.replica_config.write_text(text)
+            self.configure(f'node = false\nhttp = "127.0.0.1:{self.replica_page}"')
         self.version = 1
-        self.daemon: subprocess.Popen | None = None
-        self.replica: subprocess.Popen | None = None
+
+    @property
+    def replica(self) -> subprocess.Popen | None:
+        return self.ward.deployment.running.get(self.name)
 
     def hosts(self) -> list["Host"]:
         return [self]
 
-    def configure(self, line: str) -> None:
-        """Adds a line to [replica]. It counts from the next start."""
-        text = self.replica_config.read_text()
-        self.replica_config.write_text(text.replace("[replica]\n", f"[replica]\n{line}\n"))
+    def configure(self, lines: str) -> None:
+        configure(self.replica_config, lines)
 
     def start(self) -> None:
         """Starts what does not run. The group tells the firewall whose sockets these are."""
-        def start(log: str, *words: object) -> subprocess.Popen:
-            return self.ward.processes.start(log, *words, user=self.ward.user, group=self.group,
-                                             extra_groups=[])
-        if self.ward.has_daemons and not runs(self.daemon):
-            self.daemon = start(f"{self.name}.node", self.ward.bin / "journalnode", "--config",
-                                self.config)
-        if not runs(self.replica):
-            self.replica = start(self.name, *self.ward.replica_command(self))
+        def start(name: str, *words: object) -> None:
+            if not self.ward.deployment.runs(name):
+                self.ward.deployment.start(name, *words, user=self.ward.user, group=self.group,
+                                           extra_groups=[])
+        if self.ward.has_daemons:
+            start(f"{self.name}.node", self.ward.bin / "journalnode", "--config", self.config)
+        start(self.name, *self.ward.replica_command(self))
 
     def restart_replica(self) -> None:
-        kill(self.replica)
+        if self.replica:
+            self.ward.deployment.kill(self.name)
         self.start()
 
     def kill(self) -> None:
-        kill(self.replica)
-        kill(self.daemon)
-
-
-def runs(process: subprocess.Popen | None) -> bool:
-    return process is not None and process.poll() is None
-
-
-def kill(process: subprocess.Popen | None) -> None:
-    if process:
-        process.kill()
-        process.wait()
+        deployment = self.ward.deployment
+        deployment.kill(*filter(deployment.runs, (self.name, f"{self.name}.node")))
 
 
 class Ward:
@@ -119,12 +109,13 @@ class Ward:
     def __init__(self, arguments: argparse.Namespace, processes: Processes,
                  has_daemons: bool) -> None:
         self.bin, self.program, self.processes = arguments.bin, arguments.program, processes
+        self.deployment = Deployment(self.bin / "varve", processes)
         self.has_daemons = has_daemons
         self.backup: list[str] = []
         self.user = 0  # of the hosts' processes
-        names = [f"{letter}.localhost" for letter in "abc"[:self.size]]
+        names = HOSTS[:self.size]
         self.varve("cluster init", "--program", "counter", *names)
-        self.profile = Path("cluster/profile.toml").resolve()
+        self.profile = PROFILE.resolve()
         os.environ["VARVE_PROFILE"] = str(self.profile)
         self.hosts = [Host(self, name, 61001 + i) for i, name in enumerate(names)]
         self.disks: list[Disk] = list(self.hosts)
@@ -137,15 +128,8 @@ class Ward:
     def journal(self) -> str:
         return setting(self.profile, "journal")
 
-    def point_at(self, journal: str) -> None:
-        """Writes the journal's address into each configuration and each profile."""
-        for file in Path("cluster").glob("**/*.toml"):
-            file.write_text(re.sub(r"(?m)^journal = .*", f'journal = "{journal}"',
-                                   file.read_text()))
-
     def start_zookeeper(self) -> str:
-        if not list(self.bin.parent.glob("**/libvarve_store_zk-*.so")):
-            raise Skip("the back end for zk:// is not built: see scripts/setup --stores")
+        need_zk_back_end(self.bin)
         address = start_zookeeper(self.processes)
         self.zookeeper = self.processes.started[-1]
         return address
@@ -189,11 +173,8 @@ class Ward:
 
     def leader(self) -> Host:
         """Waits until one replica leads, and all others can take over."""
-        def elected() -> Host:
-            [status] = self.varve("ha status")
-            expect(sum(one["can_take_over"] for one in status["replicas"]) == self.size - 1, status)
-            return next(host for host in self.hosts if host.name == status["leader"])
-        return eventually(elected)
+        hosts = {host.name: host for host in self.hosts}
+        return hosts[self.deployment.leader(hosts)]
 
     def write(self, count: int = 1, size: int = 1, timeout_s: int = 30) -> None:
         done = subprocess.run([self.bin / "varve", "submit", *self.client_options(), "--timeout",
@@ -237,7 +218,7 @@ class Zk(Ward):
     has_nodes = False
 
     def place_journal(self) -> None:
-        self.point_at(f"{self.start_zookeeper()}/main")
+        point_at(f"{self.start_zookeeper()}/main")
 
 
 class Shared(Ward):
@@ -248,7 +229,7 @@ class Shared(Ward):
     def place_journal(self) -> None:
         self.volume = Disk(self, "volume")
         self.disks.append(self.volume)
-        self.point_at(f"shared://{self.volume.data}/main?elect=yes")
+        point_at(f"shared://{self.volume.data}/main?elect=yes")
 
 
 class File(Ward):
@@ -259,7 +240,7 @@ class File(Ward):
     def place_journal(self) -> None:
         [host] = self.hosts
         host.configure(f'images = "{host.data}/images"')
-        self.point_at(f"file://{host.data}/journal")
+        point_at(f"file://{host.data}/journal")
 
     def client_options(self) -> list[str]:
         return ["--replica", self.hosts[0].address]

@@ -4,12 +4,11 @@
 That request has changed two maps, two indexes and a timer by then.
 """
 import concurrent.futures
-import re
 import tomllib
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect, expect_equal
-from cluster import start_zookeeper
+from deployment import configure, point_at, start_zookeeper
 from stage import ADMIN, HOSTS, Stage, file_of, main, metrics_of
 from varve import Client, Refused
 
@@ -33,9 +32,7 @@ class Bugs(Stage):
 
     def init_without_nodes(self, journal, hosts=HOSTS):
         self.init(hosts=hosts)
-        for file in Path("cluster").glob("**/*.toml"):
-            text = re.sub(r"(?m)^journal = .*", f'journal = "{journal}"', file.read_text())
-            file.write_text(text)
+        point_at(journal)
 
     def write(self, key, host):
         client = client_of([host])
@@ -112,9 +109,7 @@ class Bugs(Stage):
         self.init(hosts=HOSTS[:2])
         arbiter = start_zookeeper(self.processes) + "/arbiter"
         for host in HOSTS[:2]:
-            text = file_of(host).read_text()
-            file_of(host).write_text(
-                text.replace("[replica]\n", f'[replica]\narbiter = "{arbiter}"\n'))
+            configure(file_of(host), f'arbiter = "{arbiter}"')
         self.live(HOSTS[:2])
 
     def test_file(self):

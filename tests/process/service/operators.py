@@ -15,7 +15,7 @@ from pathlib import Path
 
 import formats
 from checks import PATIENCE_S, eventually, expect
-from cluster import setting
+from deployment import setting
 from stage import (ADMIN, HOSTS, Output, Stage, file_of, main, metrics_of, page_of,
                    printed_entries, profile_of)
 

@@ -1,8 +1,6 @@
 """The fixture of the quick tests. Their arguments: BIN MANAGER MANAGER_HISTORY [TEST]..."""
 import contextlib
 import json
-import os
-import signal
 import subprocess
 import sys
 import tempfile
@@ -11,11 +9,10 @@ from pathlib import Path
 
 import formats
 from checks import PATIENCE_S, eventually, expect
-from cluster import SMALL_LOG, get, setting
-from programs import Processes
+from deployment import HOSTS, PROFILE, SMALL_LOG, Deployment, append, file_of, get, port_of
+from programs import Processes, prepare_this_process
 
-HOSTS = ["a.localhost", "b.localhost", "c.localhost"]
-ADMIN = ["--profile", "cluster/profile.toml"]
+ADMIN = ["--profile", str(PROFILE)]
 
 
 class Output:
@@ -37,12 +34,8 @@ def profile_of(client):
     return ["--profile", f"cluster/{client}/profile.toml"]
 
 
-def file_of(host):
-    return Path("cluster", host, "journalnode.toml")
-
-
 def page_of(host, path):
-    code, body = get(int(setting(file_of(host), "http").split(":")[1]), path)
+    code, body = get(port_of(file_of(host), "http"), path)
     expect(code == 200, f"{path} of {host}: {code} {body}")
     return body
 
@@ -69,7 +62,8 @@ class Stage(unittest.TestCase):
         self.enterContext(contextlib.chdir(home))
         self.addCleanup(self.print_logs)
         self.processes = self.enterContext(contextlib.closing(Processes()))
-        self.hosts = {}
+        self.deployment = Deployment(self.bin / "varve", self.processes)
+        self.hosts = self.deployment.running
 
     def run(self, result=None):
         try:
@@ -94,16 +88,14 @@ class Stage(unittest.TestCase):
         self.varve("cluster init", *options, *hosts)
         self.varve("cluster client", "--read", "--write", "anna", "worker1", "worker2")
         for host in hosts:
-            file_of(host).write_text(file_of(host).read_text() + SMALL_LOG)
+            append(file_of(host), SMALL_LOG)
 
     def start(self, *hosts):
         for host in hosts:
-            self.hosts[host] = self.processes.start(host, self.manager, file_of(host))
+            self.deployment.start(host, self.manager, file_of(host))
 
     def kill(self, *hosts):
-        for host in hosts:
-            self.hosts[host].kill()
-            self.hosts.pop(host).wait()
+        self.deployment.kill(*hosts)
 
     def begin(self, hosts=HOSTS):
         self.start(*hosts)
@@ -112,12 +104,7 @@ class Stage(unittest.TestCase):
 
     def leader(self):
         """Waits until each other host that runs can take over."""
-        def elected():
-            [status] = self.varve("ha status", *ADMIN).entries
-            standbys = sum(one["can_take_over"] for one in status["replicas"])
-            expect(standbys == len(self.hosts) - 1, status)
-            return status["leader"]
-        return eventually(elected)
+        return self.deployment.leader(self.hosts)
 
     def submit(self, client, transaction, *options):
         [reply] = self.varve("submit", *profile_of(client), *options, transaction).entries
@@ -127,7 +114,5 @@ class Stage(unittest.TestCase):
 
 def main():
     Stage.bin, Stage.manager, Stage.history = (Path(word).resolve() for word in sys.argv[1:4])
-    for name in [name for name in os.environ if name.startswith("VARVE_")]:
-        del os.environ[name]
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    prepare_this_process()
     unittest.main(argv=sys.argv[:1] + sys.argv[4:], verbosity=2, buffer=True)

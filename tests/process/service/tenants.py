@@ -15,7 +15,7 @@ import subprocess
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect
-from cluster import SMALL_LOG, get, setting
+from deployment import SMALL_LOG, get, setting
 from stage import ADMIN, HOSTS, Output, Stage, file_of, main, profile_of
 
 MARKER = "takeover-plan"

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import formats
 from checks import PATIENCE_S, eventually, expect, expect_equal
-from cluster import SMALL_LOG
+from deployment import SMALL_LOG, configure
 from stage import (ADMIN, HOSTS, Output, Stage, file_of, main, metrics_of, printed_entries,
                    profile_of)
 
@@ -45,7 +45,7 @@ class TimerStage(Stage):
             images = "{Path(images).resolve()}"
             writers = ["anna", "worker1", "worker2"]
             {SMALL_LOG}""")
-        self.hosts["alone"] = self.processes.start("alone", self.manager, "alone.toml")
+        self.deployment.start("alone", self.manager, "alone.toml")
         options = ["--journal", journal, "--replica", LONE_REPLICA]
         self.varve("call", *profile_of("anna"), *options, {})  # waits until it leads
         return options
@@ -158,9 +158,8 @@ class Expiries(TimerStage):
         pair = HOSTS[:2]
         self.init(hosts=pair)
         Path("arbiter").mkdir()
-        arbiter = f'[replica]\narbiter = "shared://{Path.cwd()}/arbiter"\n'
         for host in pair:
-            file_of(host).write_text(file_of(host).read_text().replace("[replica]\n", arbiter))
+            configure(file_of(host), f'arbiter = "shared://{Path.cwd()}/arbiter"')
         leader = self.begin(pair)
         eventually(self.varve, "ha safe-to-stop", *ADMIN, leader)
         self.kill(leader)

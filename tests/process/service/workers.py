@@ -19,7 +19,7 @@ from pathlib import Path
 import injections
 import ward as wards
 from checks import PATIENCE_S, Failures, eventually, expect, expect_equal
-from cluster import setting
+from deployment import setting
 from faults import in_new_cluster, isolate, parser_of_programs
 from varve import Client
 
