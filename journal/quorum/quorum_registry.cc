@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/check.h"
 #include "base/counted.h"
 #include "base/result.h"
 #include "base/signal.h"
@@ -33,7 +34,7 @@ class QuorumRegistry final : public BackupRegistry {
     for (const std::string& address : members) requests_.add(count_answer(address, tally));
     while (tally->pending > 0 && 2 * tally->answered <= members.size())
       co_await tally->changed.wait();
-    // Exactly half is enough, because one node of a pair may go on alone.
+    // Exactly half is enough, because one node of a pair may continue alone.
     if (2 * tally->answered < members.size() || members.empty())
       co_return fail(tally->error.value_or(Error(ErrorCode::kIo, "the journal has no members")));
     co_return known_;
@@ -48,16 +49,19 @@ class QuorumRegistry final : public BackupRegistry {
   }
 
  private:
+  // The answers to one call of all(). The requests to slow nodes outlive that call.
   struct Tally {
-    std::size_t pending = 0;
-    std::size_t answered = 0;
-    std::optional<Error> error;
-    Signal changed;
+    std::size_t pending = 0;     // members that have neither answered nor failed
+    std::size_t answered = 0;    // members that have answered
+    std::optional<Error> error;  // of the member that failed last
+    Signal changed;              // raised after each answer or failure
   };
   struct Link {
+    // Null before the first request, and after an error.
     kj::Own<NodeConnection> connection;
+    // The requests that run or wait for this node; at most kRegistryRequestsMax.
     int requests = 0;
-    Turns turns;
+    Turns turns;  // lets one request at a time use the connection
   };
 
   Task<void> count_answer(std::string address, std::shared_ptr<Tally> tally) {
@@ -66,6 +70,7 @@ class QuorumRegistry final : public BackupRegistry {
       ++tally->answered;
     else
       tally->error = done.error();
+    CHECK(tally->pending > 0, tally->answered);
     --tally->pending;
     tally->changed.raise();
   }
@@ -104,9 +109,9 @@ class QuorumRegistry final : public BackupRegistry {
   Seams seams_;
   const JournalIdentity journal_;
   const MemberAddresses members_;
-  BackupEntries known_;
-  std::map<std::string, Link> links_;
-  Tasks requests_;  // destroyed first
+  BackupEntries known_;                // the merged entries of this process and of all answers
+  std::map<std::string, Link> links_;  // by address
+  Tasks requests_;                     // destroyed first
 };
 
 }  // namespace

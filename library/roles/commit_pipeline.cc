@@ -9,18 +9,19 @@
 namespace varve {
 namespace {
 
-// A frame up to this size is written and synced on the loop itself when nothing else waits there:
-// the wake-up of a disk thread and back would cost as much as the sync.
+// The event loop itself writes and syncs a frame up to this size, if the loop has nothing else to
+// do. Waking a disk thread and waiting for its answer would cost as much as the sync.
 constexpr std::uint64_t kInlineBytesMax = 64U << 10;
-// Full frames handed to the writer ahead of the one being written, so that they are sealed while
-// the disk works.
+// The most bytes of full frames that the writer gets beyond the frame that it is writing. The
+// writer seals those frames while the disk works.
 constexpr std::uint64_t kAheadBytesMax = 8U << 20;
 // A partial frame waits while this many frames are in flight. That happens only when the disks are
 // slow, or the nodes are away.
-constexpr std::uint64_t kFramesUnderWayMax = 64;
+constexpr std::uint64_t kFramesInFlightMax = 64;
 constexpr std::chrono::seconds kChecksumInterval{1};
 
-// While the result is true, the batch's completions say that the leader may be deposed.
+// Wraps the completions of a refused batch. While the returned flag is true, each completion gets
+// kBusy instead of its refusal, because another replica may lead by now.
 std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
   const auto doubt = std::make_shared<bool>(true);
   for (UserCompletion& done : std::exchange(batch.completions, {}))
@@ -40,7 +41,8 @@ void CommitPipeline::begin(JournalWriter& writer) {
   appends_.add(keep_logging_checksums());
 }
 
-// The first record also shows that this term has served. No repeat is answered before it (R154).
+// Logs the state's checksums regularly. The first such record of a term also proves that the term
+// has served, and no repeated request is answered before that record (R154).
 Task<void> CommitPipeline::keep_logging_checksums() {
   while (!has_ended_checksums_) {
     log_checksums_if_due();
@@ -62,8 +64,9 @@ void CommitPipeline::log_checksums() {
       frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(was_framed_idle_)));
 }
 
-// Each replica must know the leader's build when it meets a transaction, wherever it has begun to
-// read (R154, R170). Build 0 is unknown, so a record would tell nothing.
+// Logs the leader's build, unless a record has already named the build. A replica must know that
+// build when it meets a transaction, even if the replica began to read at the last image (R154,
+// R170). Build 0 means unknown, and needs no record.
 void CommitPipeline::name_build() {
   if (!has_named_build_ && state_.program().build() != 0) log_checksums();
 }
@@ -80,7 +83,8 @@ void CommitPipeline::end_checksums() {
 
 void CommitPipeline::log_last_checksums() {
   CHECK(has_ended_checksums_);
-  // A record in flight that was framed before the last apply() does not confirm that transaction.
+  // A record in flight does not cover the transactions that were applied after it was framed. So
+  // log another record then.
   if (!was_framed_idle_) logs_checksums_ = false;
   log_checksums_if_due();
 }
@@ -117,12 +121,13 @@ void CommitPipeline::pass_own_records() {
 // would otherwise be idle.
 void CommitPipeline::take_frames(bool partial) {
   if (pumping_) return;
+  check_invariants();
   pumping_ = true;
-  // Reads and failovers wait for all that is in the log, so it gets only what is soon applied
-  // (R119).
+  // Append only as many transactions as apply() can finish soon, because reads and failovers wait
+  // until the whole log is applied (R119).
   const std::size_t soon = state_.cost().soon_applied();
   queue_.soon_applied.store(soon, std::memory_order_relaxed);
-  const bool pauses = marks_waiting_ > 0 || apply_.needs_pause();  // R155
+  const bool pauses = marks_waiting_ > 0 || apply_.needs_pause();  // for a mark or a skip (R155)
   while ((in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) &&
          ((unapplied_ < soon && !pauses) || stopped_)) {
     auto batch =
@@ -139,7 +144,7 @@ void CommitPipeline::take_frames(bool partial) {
 bool CommitPipeline::partial_frame_may_go() {
   if (in_flight_ == side_records_) return true;
   const std::optional<std::chrono::nanoseconds> gap = writer_->frame_gap();
-  if (!gap || in_flight_ >= kFramesUnderWayMax) return false;
+  if (!gap || in_flight_ >= kFramesInFlightMax) return false;
   const std::chrono::nanoseconds rest = framed_at_ + *gap - seams_.clock.now();
   if (rest.count() <= 0) return true;
   if (!std::exchange(gap_is_timed_, true)) {
@@ -153,8 +158,9 @@ bool CommitPipeline::partial_frame_may_go() {
 
 void CommitPipeline::append(SubmitQueue::Batch batch) {
   if (!repeats_.filter(batch)) {
-    // A newer leader may have committed a refused number, or the missing ones before it. So the
-    // refusal waits until the journal has said who leads, and holds up the queue (R89).
+    // The filter has refused the whole batch, but this leader may be deposed. A newer leader may
+    // have committed a refused number, or the missing numbers before it. So the refusal and the
+    // queue wait until the journal has said who leads (R89).
     if (!batch.numbered.empty()) {
       ++in_flight_;
       appends_.add(
@@ -199,13 +205,15 @@ kj::Promise<Result<TxId>> CommitPipeline::append_record(FrameKind kind, std::str
   return appends_.see_through<Result<TxId>>(append_mark(std::move(body)));
 }
 
-// A transaction in flight may fail, and its skip would follow the mark. No start could use the
-// image of that mark (R155).
+// Appends a checkpoint mark once the pipeline is idle. Otherwise a transaction in flight could
+// fail, and its skip record would come after the mark. No start could use the image of such a mark
+// (R155).
 Task<Result<TxId>> CommitPipeline::append_mark(std::string body) {
   ++marks_waiting_;
   while (!idle()) co_await became_idle_.wait();
   --marks_waiting_;
-  // A broken queue is idle too. The mark would tell each successor that its failure was applied.
+  // The pipeline is also idle after apply() has failed. Append no mark then: a successor would
+  // conclude from the mark that the failed transaction was applied.
   if (const std::optional<Error> broken = apply_.broken()) {
     pump();
     co_return fail(*broken);
@@ -219,7 +227,8 @@ kj::Promise<Result<TxId>> CommitPipeline::append_skip(const Skip& skip) {
   return appends_.see_through<Result<TxId>>(insist_on_skip(encode(skip)));
 }
 
-// A full disk refuses all frames of one write. The record alone may use the reserve.
+// Appends a skip record, and tries again when the disk is full. A full disk refuses all frames of
+// one write, but a record that is written alone may use the reserved space.
 Task<Result<TxId>> CommitPipeline::insist_on_skip(std::string body) {
   constexpr int kAttempts = 3;
   for (int attempt = 1;; ++attempt) {
@@ -243,7 +252,8 @@ kj::Promise<Result<TxId>> CommitPipeline::frame_record(FrameKind kind, std::stri
     side_records_ -= on_the_side;
     done.fulfill(frame.transform([](const FramePtr& record) { return record->header().last(); }));
     if (!frame && has_checksums) logs_checksums_ = has_named_build_ = false;
-    // Nothing was framed, or the writer's close has given the last checksums up.
+    // Two failures do not end the term: a full disk has refused the record, or the closing writer
+    // has dropped the last record of checksums.
     const bool is_harmless = !frame && (frame.error().code() == ErrorCode::kNoSpace ||
                                         (has_checksums && has_ended_checksums_));
     if (!is_harmless) return on_appended(std::move(frame), {}, 0);
@@ -268,8 +278,9 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
     counters_.frame_transactions += completions.size();
     counters_.frame_bytes += (*frame)->header().frame_bytes();
     FrameView view{&(*frame)->header(), (*frame)->body(), *frame};
-    // The next frame goes to the disk first, so the disk works while this one is applied. A frame
-    // that is quick to apply goes first instead: its answers may cause submissions for that frame.
+    // Usually the next frame goes to the disk first, so that the disk works while this frame is
+    // applied. But a frame that is quick to apply is applied first, because its submitters may then
+    // add transactions to the next frame.
     if (!apply_.add(std::move(view), std::move(completions), bytes)) pump();
     apply_.start();
     pump();
@@ -285,13 +296,13 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
     queue_.break_line(error.within("not appended, since one submitted before it was refused"));
   else
     listener_.end(error);
-  pass_own_records();  // the refusal may have waited for one
+  pass_own_records();  // the refusal may have waited for a record of the writer
   pump();
 }
 
 void CommitPipeline::give_back(std::vector<UserCompletion>&& completions, std::uint64_t bytes,
                                const Error& error) {
-  if (completions.empty()) return;  // it was a record
+  if (completions.empty()) return;  // a control record has no completions
   std::vector<Error> refused(completions.size(), error);
   if (const std::optional<Ticket> last = error.ticket())
     for (std::size_t i = 0; i < refused.size(); ++i)
@@ -310,8 +321,15 @@ void CommitPipeline::tell_refused() {
   queue_.tell_refused();
 }
 
-// Completions may have submitted more. On a long link only full frames go now, so that the rest
-// shares one frame.
+void CommitPipeline::check_invariants() const {
+  CHECK(side_records_ <= in_flight_, side_records_, in_flight_);
+  CHECK(appends_begun_ - appends_ended_ <= in_flight_, appends_begun_, appends_ended_, in_flight_);
+  CHECK(in_flight_ > 0 || in_flight_bytes_ == 0, in_flight_bytes_);
+  CHECK(!has_ended_checksums_ || !confirms_at_once_);
+}
+
+// The completions of this slice may have submitted more transactions. On a long link only full
+// frames are sent now, so that the remaining transactions share one frame.
 void CommitPipeline::on_slice() {
   take_frames(!config_.is_far_away());
 }
@@ -321,7 +339,7 @@ void CommitPipeline::on_applied(const FrameHeader& frame, std::uint64_t bytes) {
   if (frame.frame_kind() == FrameKind::kChecksums) logs_checksums_ = false;
   queue_.release(bytes);
   listener_.on_applied(frame);
-  // Without a waiting frame on_idle() follows, and its record covers more.
+  // If no frame waits, on_idle() is called next and logs the checksums.
   if (confirms_at_once_ && apply_.has_waiting()) log_checksums_if_due();
   pump();
 }

@@ -7,8 +7,9 @@
 //
 // Owns:      the frames from the queue to their completions.
 // Threads:   the event loop's.
-// Errors:    a full disk breaks the line of submissions: see SubmitQueue::break_line(). Each other
-//            failure of an append, and an apply() that cannot be skipped, goes to the listener.
+// Errors:    when the disk is full, the pipeline refuses that frame and all transactions that wait
+//            after it; see SubmitQueue::break_line(). Each other failure of an append, and an
+//            apply() that cannot be skipped, goes to the listener.
 // Invariant: applied <= committed <= framed. Completions fire in the order of submission, also
 //            those of refused transactions.
 #pragma once
@@ -34,14 +35,15 @@ class CommitPipeline final : private ApplyQueue::Listener {
  public:
   class Listener {
    public:
-    // The term cannot continue. This may be called more than once.
+    // Ends the term, because the pipeline cannot continue. The pipeline may call this more than
+    // once.
     virtual void end(const Error& why) = 0;
     virtual void on_applied(const FrameHeader& frame) = 0;
-    // apply() has thrown, so there is no state to save. end() has been called.
+    // Called after end() when apply() has thrown, so that the leader saves no image of the state.
     virtual void on_broken() = 0;
-    // As Journal::newest_end().
+    // Asks the journal where its log ends now, as Journal::newest_end() does.
     virtual kj::Promise<Result<LogPosition>> newest_end() = 0;
-    // As ApplyQueue::Listener's.
+    // The pipeline passes the next three calls of ApplyQueue::Listener on unchanged.
     virtual kj::Promise<bool> has_standby_applied(TxId txid) = 0;
     virtual bool has_viewers() const = 0;
     virtual void publish_view() = 0;
@@ -50,7 +52,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
     ~Listener() = default;
   };
 
-  // All references outlive it.
+  // All references must outlive the pipeline.
   CommitPipeline(Seams seams, const LeaderConfig& config, Journal& journal, LiveState& state,
                  SubmitQueue& queue, Listener& listener)
       : seams_(seams),
@@ -63,14 +65,15 @@ class CommitPipeline final : private ApplyQueue::Listener {
 
   // Precondition: the state is at the end of the log that the writer has inherited.
   void begin(JournalWriter& writer);
-  // The submit queue has something.
+  // Takes frames from the submit queue. Call when that queue has new transactions.
   void pump() { take_frames(true); }
   // Appends a control record, in order with the transactions. Resolves when it is committed.
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
   // While this is set, each transaction is followed at once by a record of the state's checksums
   // (R156). A standby of another build waits for that record (R170).
   void confirm_at_once(bool is_wanted);
-  // The term ends. No answer waits for such a record from now on, because the nodes may be gone.
+  // Call when the term ends. From then on no answer waits for a record of checksums, because the
+  // nodes may be gone.
   void end_checksums();
   // Appends the record that confirms the last transactions of the term.
   // Precondition: end_checksums() was called, and each transaction has its answer.
@@ -78,7 +81,8 @@ class CommitPipeline final : private ApplyQueue::Listener {
   // Refuses each transaction that is not framed yet, and each later one.
   void stop(const Error& why);
 
-  // True: each transaction that was taken from the queue has its answer, or is given back.
+  // True if each transaction that was taken from the queue has been answered, or given back to the
+  // queue.
   bool idle() const {
     return in_flight_ == (has_ended_checksums_ ? side_records_ : 0) && apply_.idle();
   }
@@ -106,6 +110,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   Task<void> follow_own_records();
   void pass_own_records();
   void tell_refused();
+  void check_invariants() const;
 
   // ApplyQueue::Listener
   void on_slice() override;
@@ -127,29 +132,40 @@ class CommitPipeline final : private ApplyQueue::Listener {
   LiveState& state_;
   SubmitQueue& queue_;
   Listener& listener_;
-  JournalWriter* writer_ = nullptr;  // set by begin()
-  ApplyQueue apply_;
+  JournalWriter* writer_ = nullptr;  // null before begin()
+  ApplyQueue apply_;                 // the committed frames that are not applied yet
+  // Keeps repeated exactly-once requests out of the log.
   RepeatFilter repeats_{state_.clients(), queue_, seams_.clock};
-  std::uint64_t appends_begun_ = 0;
-  std::uint64_t appends_ended_ = 0;
+  std::uint64_t appends_begun_ = 0;  // all appends that the writer was given
+  std::uint64_t appends_ended_ = 0;  // the appends that have committed or failed
+  // The last refusal of an append for lack of space; nullopt once a transaction has committed
+  // again.
   std::optional<AppendFacts::Refusal> refusal_;
-  std::uint64_t in_flight_ = 0;     // frames that the writer has
-  std::uint64_t side_records_ = 0;  // those of them that hold no transaction back: skips, checksums
-  bool logs_checksums_ = false;     // such a record is framed, and not yet applied
-  bool was_framed_idle_ = false;    // so that record covers each earlier transaction
-  bool has_ended_checksums_ = false;
-  bool confirms_at_once_ = false;
-  bool has_named_build_ = false;  // by such a record, in this term and after the last image
-  unsigned marks_waiting_ = 0;    // for idle()
-  Signal became_idle_;
-  std::uint64_t in_flight_bytes_ = 0;
-  std::uint64_t unapplied_ = 0;            // transactions in those frames, and in the ApplyQueue
-  std::chrono::nanoseconds framed_at_{0};  // of the newest one of these
-  bool gap_is_timed_ = false;              // a timer calls pump() at the end of the writer's gap
-  bool pumping_ = false;
-  bool stopped_ = false;
-  Status counters_;  // of frames
-  Tasks appends_;    // destroyed first
+  // The appends that have not ended. A question to the journal that holds up the queue counts as an
+  // append (R89).
+  std::uint64_t in_flight_ = 0;
+  // The skips and records of checksums among those appends. No transaction waits for such a record.
+  std::uint64_t side_records_ = 0;
+  bool logs_checksums_ = false;  // a record of checksums is framed, and not yet applied
+  // The pipeline was idle when it framed that record, so the record covers each earlier
+  // transaction.
+  bool was_framed_idle_ = false;
+  bool has_ended_checksums_ = false;  // end_checksums() was called
+  bool confirms_at_once_ = false;     // see confirm_at_once()
+  // A record of checksums has named the leader's build in this term, and after the last image.
+  bool has_named_build_ = false;
+  unsigned marks_waiting_ = 0;         // the checkpoint marks that wait until idle() is true
+  Signal became_idle_;                 // wakes those marks
+  std::uint64_t in_flight_bytes_ = 0;  // the bytes of the transactions in flight
+  std::uint64_t unapplied_ = 0;        // the transactions in flight or in apply_
+  // When the newest frame of transactions was appended.
+  std::chrono::nanoseconds framed_at_{0};
+  // A timer will call pump() when the writer permits the next partial frame.
+  bool gap_is_timed_ = false;
+  bool pumping_ = false;  // take_frames() runs, and must not be entered again
+  bool stopped_ = false;  // stop() was called
+  Status counters_;       // only its counts of frames are used
+  Tasks appends_;         // destroyed first
 };
 
 }  // namespace varve

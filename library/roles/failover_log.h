@@ -1,4 +1,5 @@
-// Logs each change of the leader as a replica sees it, for a host that has no node to do so.
+// Logs each change of the leader, as a replica sees it. A replica needs this class only if its host
+// has no journal node, which would log the change.
 //
 // Threads: the event loop's.
 #pragma once
@@ -17,7 +18,8 @@ namespace varve {
 
 class FailoverLog {
  public:
-  // `leader`: the active replica of the newest term. A dead one may stay in the table for a while.
+  // Call regularly. `leader` is the active replica of the newest term. The reports may still list
+  // that replica for a while after its death.
   void look(Seams seams, const std::optional<wire::ReplicaInfo>& leader, bool nobody_writes) {
     const std::chrono::nanoseconds now = seams.clock.now();
     if (leader && leader->epoch > term_) {
@@ -42,9 +44,10 @@ class FailoverLog {
   }
 
  private:
-  std::string name_;  // of the last leader
-  Epoch term_;
-  std::uint64_t told_us_ = 0;
+  std::string name_;           // the name of the last leader; empty before the first
+  Epoch term_;                 // that leader's term
+  std::uint64_t told_us_ = 0;  // the time of that leader's last report
+  // When this replica noticed that nobody leads.
   std::optional<std::chrono::nanoseconds> lost_at_;
 };
 

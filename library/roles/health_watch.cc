@@ -6,12 +6,14 @@
 #include <string_view>
 #include <utility>
 
+#include "base/check.h"
 #include "base/tick.h"
 
 namespace varve {
 namespace {
 
-// A value may cross its threshold again and again. The log tells the end only after this time.
+// The watch logs the end of a problem only after this time, because a value may cross its threshold
+// again and again.
 constexpr std::chrono::seconds kFindingEndsAfter{10};
 
 std::string_view end_of_finding(HealthFinding::Kind kind) {
@@ -32,7 +34,8 @@ std::string_view end_of_finding(HealthFinding::Kind kind) {
 
 }  // namespace
 
-// Two tasks, because a measurement hangs just when the appends do.
+// The measurement has a task of its own. A hung disk blocks the meter, and the other task must then
+// still report the stalled appends.
 void HealthWatch::begin() {
   if (!meter_) return;
   tasks_.add(keep_looking());
@@ -65,6 +68,7 @@ Task<void> HealthWatch::keep_looking() {
 
 std::string HealthWatch::find_write_problem(const Facts& facts) {
   const AppendFacts& appends = facts.appends;
+  CHECK(appends.ended <= appends.begun, appends.ended, appends.begun);
   const bool has_advanced = std::exchange(appends_ended_, appends.ended) != appends.ended;
   stalled_looks_ = appends.begun > appends.ended && !has_advanced ? stalled_looks_ + 1 : 0;
   leaderless_looks_ = facts.failure_to_lead.empty() ? 0 : leaderless_looks_ + 1;
@@ -83,7 +87,8 @@ void HealthWatch::log_changes() {
   for (const HealthFinding& finding : judge_health(health_)) {
     if (logged_.insert_or_assign(finding.kind, now).second)
       seams_.log(LogLevel::kWarning, fmt::format("health: {}; {}", finding.text, finding.advice));
-    // A disk that has become full has not got room again.
+    // Forget "nearly full" when the disk is full. Otherwise the log would say later that the disk
+    // has space again.
     if (finding.kind == Kind::kDiskFull) logged_.erase(Kind::kDiskNearlyFull);
   }
   for (const Kind kind : HealthFinding::kKinds) {

@@ -1,5 +1,5 @@
-// Keeps the one value in which a replica tells of its disks, its memory and its refused writes. It
-// looks once a second, and logs each finding when it begins and when it ends.
+// Keeps a replica's report of its disks, its memory and its refused writes. The watch checks the
+// report once a second, and logs each problem when the problem begins and when it ends.
 //
 // Threads:   the event loop's.
 // Invariant: nothing here changes the role of the replica, its eligibility, or what it answers.
@@ -23,26 +23,28 @@
 
 namespace varve {
 
-// Seam to the host: measures the disks and the memory. It may take any time, as on a hung mount.
+// Measures the host's disks and memory; the simulator has its own meter. A call may take any time,
+// as on a hung mount.
 using HostMeter = std::function<kj::Promise<wire::ReplicaHealth>()>;
 
-// How the appends of a leader's term fare.
+// The progress of a leader's appends in its current term.
 struct AppendFacts {
   struct Refusal {
-    std::string text;
-    std::chrono::nanoseconds at{0};
-    bool was_full = false;  // Journal::is_full() at that time
+    std::string text;                // the text of the error
+    std::chrono::nanoseconds at{0};  // when the journal refused the append
+    bool was_full = false;           // Journal::is_full() at that time
   };
 
-  std::uint64_t begun = 0;
-  std::uint64_t ended = 0;
-  std::optional<Refusal> refusal{};  // the last one, if no transaction has committed since
-  bool is_full = false;              // Journal::is_full() now; only set beside a refusal
+  std::uint64_t begun = 0;  // all appends of the term
+  std::uint64_t ended = 0;  // the appends that have committed or failed
+  // The last refusal for lack of space, unless a transaction has committed since.
+  std::optional<Refusal> refusal{};
+  bool is_full = false;  // Journal::is_full() now; always false without a refusal
 };
 
 class HealthWatch {
  public:
-  // What the replica knows without a measurement.
+  // What the replica knows of its own writes. The meter is not needed for these facts.
   struct Facts {
     AppendFacts appends{};
     std::string failure_to_lead{};  // why nobody writes; empty: this replica knows no such reason
@@ -50,17 +52,20 @@ class HealthWatch {
   };
 
   static constexpr std::chrono::seconds kInterval{1};
-  // These two count looks and not time, so a process that was frozen reports nothing false.
+  // The watch reports a stalled append, or a journal without a leader, after this many checks in a
+  // row. It counts checks and not seconds, so that a process which was frozen raises no false
+  // alarm.
   static constexpr unsigned kStalledLooks = 10;
   static constexpr unsigned kLeaderlessLooks = 3;
-  // Only a write shows that a store's quota has room again. A load balancer sends no write to a
-  // replica that is not ready, so such a refusal counts only for this long.
+  // How long a store's refusal of a write counts as a problem. Only another write could show that
+  // the store's quota has space again, and a load balancer sends no write to a replica that is not
+  // ready.
   static constexpr std::chrono::seconds kRefusalCountsFor{30};
 
   HealthWatch(Seams seams, HostMeter meter, std::function<Facts()> facts)
       : seams_(seams), meter_(std::move(meter)), facts_(std::move(facts)) {}
 
-  // Does nothing without a meter.
+  // Starts the regular checks. Without a meter the call does nothing.
   void begin();
   void stop() { tasks_.clear(); }
 
@@ -76,12 +81,12 @@ class HealthWatch {
   Seams seams_;
   const HostMeter meter_;
   const std::function<Facts()> facts_;
-  wire::ReplicaHealth health_;
-  std::uint64_t image_bytes_ = 0;
-  std::uint64_t appends_ended_ = 0;  // at the last look
-  unsigned stalled_looks_ = 0;
-  unsigned leaderless_looks_ = 0;
-  // The findings that the log has told, each with the last time at which it held.
+  wire::ReplicaHealth health_;       // see health()
+  std::uint64_t image_bytes_ = 0;    // the size of the newest known image
+  std::uint64_t appends_ended_ = 0;  // AppendFacts::ended at the last check
+  unsigned stalled_looks_ = 0;       // checks in a row in which no pending append has ended
+  unsigned leaderless_looks_ = 0;    // checks in a row in which nobody could lead
+  // The problems that the watch has logged, each with the last time at which the problem was seen.
   std::map<HealthFinding::Kind, std::chrono::nanoseconds> logged_;
   Tasks tasks_;  // destroyed first
 };

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/result.h"
 #include "journal/background_work.h"
 
@@ -13,6 +14,7 @@ namespace varve {
 
 void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot,
                               TxId last_mark) {
+  CHECK(applier_ == nullptr);
   applier_ = &applier;
   std::function<kj::Promise<Result<SavedImage>>()> elsewhere;
   if (!config_.is_engine) elsewhere = [this] { return make_elsewhere(); };
@@ -26,12 +28,15 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   count_from(hot ? last : recovered.image);
   if (hot && last > images_.newest().txid) tasks_.add(confirm_mark(last));
   if (state_.wants_image_after() <= last) return;
-  // With a new image, no later start meets the skipped transaction or the old version. The promise
-  // is dropped, because it would let the checkpoint outlive its checkpointer.
+  // The log has a skip or an upgrade after the last image. Make an image now, so that no later
+  // start replays the skipped transaction or the old version. The promise is dropped, because
+  // keeping it would let the checkpoint outlive its checkpointer.
   auto joined = checkpointer_->run();
 }
 
-// The standby that would be chosen may be the next to fail, and the failed standby would not vote.
+// Asks a standby to make the image. But the leader itself makes an image for which a failed standby
+// waits. Another standby may fail at the same transaction, and the failed standby cannot compare
+// its state.
 kj::Promise<Result<SavedImage>> LeaderCheckpoints::make_elsewhere() {
   if (!is_supplying_) return standby_images_.make();
   return Result<SavedImage>(fail(ErrorCode::kNotFound, "a standby waits for this image"));
@@ -54,9 +59,12 @@ void LeaderCheckpoints::hear(const std::vector<wire::ReplicaInfo>& others) {
   tasks_.add(marker_(CheckpointMark()).ignoreResult());
 }
 
-// Two builds may disagree about each transaction. The pause keeps half of the time free of images.
+// Makes an image of at least the txid `least`, for a standby that cannot apply that transaction.
+// Two builds may disagree about every transaction. So a pause follows, and the leader spends at
+// most half of its time on such images.
 Task<void> LeaderCheckpoints::supply_image(TxId least) {
   constexpr std::chrono::nanoseconds kPauseMin = std::chrono::milliseconds(200);
+  CHECK(!is_supplying_, least.value);
   is_supplying_ = true;
   const std::chrono::nanoseconds began = seams_.clock.now();
   const Result<TxId> newest = co_await images_.find_newest();
@@ -71,7 +79,9 @@ void LeaderCheckpoints::count_from(TxId image) {
                             state_.growth().since(image, state_.applied(), seams_.clock.wall_us()));
 }
 
-// The term of the mark may have ended before its image was made. No takeover waits for this look.
+// Checks in the background that the image of `mark` exists, because the earlier term may have ended
+// before it made that image. If the image is missing, the next checkpoint is due by the last real
+// image.
 Task<void> LeaderCheckpoints::confirm_mark(TxId mark) {
   Result<TxId> newest;
   do {
@@ -92,7 +102,7 @@ kj::Promise<Result<FrozenState>> LeaderCheckpoints::freeze() {
 }
 
 void LeaderCheckpoints::on_applied(const FrameHeader& frame) {
-  // A record of this leader may still commit after abandon().
+  // The checkpointer is null after abandon(), and a record of this leader may still commit then.
   if (checkpointer_.get() != nullptr)
     checkpointer_->applied(frame.transactions, frame.frame_bytes());
   if (frame.frame_kind() == FrameKind::kCheckpointMark && !config_.is_engine)
@@ -135,7 +145,8 @@ Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
   co_return TxId{0};
 }
 
-// The probe moves here, because a failure of apply() may call stop() meanwhile.
+// This function takes the probe out of its field, because a failure of apply() may call stop()
+// meanwhile, and stop() would destroy the probe.
 Task<Result<void>> LeaderCheckpoints::before_stop() {
   kj::Own<ImageProbe> probe = kj::mv(probe_);
   if (probe.get() == nullptr) co_return ok();
@@ -172,7 +183,8 @@ std::vector<BackgroundWork> LeaderCheckpoints::background() const {
     if (work.image_is_lost && work.problem.empty()) work.problem = probe_->loss();
     if (work.image_is_lost) work.state = BackgroundWork::State::kFailing;
     std::vector<BackgroundWork> all = all_work(std::move(work), config_, &journal_);
-    // A backup in another process has no other way into the status and the alerts (R131).
+    // Report an overdue backup here. A backup that runs in another process appears in the status
+    // and the alerts only in this way (R131).
     BackgroundWork& backup =
         *std::ranges::find(all, BackgroundWork::Kind::kBackup, &BackgroundWork::kind);
     if (const std::string overdue = checkpointer_->backup_problem(); !overdue.empty()) {

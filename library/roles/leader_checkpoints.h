@@ -1,6 +1,6 @@
 // The checkpoints of one term. A Checkpointer decides when one is due. On a replica, a standby
-// makes the image if one is fit (R79). This class connects both to the leader's state, serves the
-// requests of programs and operators, and reports the result.
+// makes the image if one is eligible (R79). This class connects both to the leader's state, serves
+// the requests of programs and operators, and reports the result.
 //
 // Threads: the event loop's.
 // Errors:  kClosed after refuse_more().
@@ -17,13 +17,14 @@
 
 namespace varve {
 
-// The entries of Status::background. `journal` may be null.
+// Returns the entries of Status::background: the checkpoints, the backup and the journal's own
+// tasks. `journal` may be null.
 std::vector<BackgroundWork> all_work(BackgroundWork checkpoints, const LeaderConfig& config,
                                      const Journal* journal);
 
 class LeaderCheckpoints {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   LeaderCheckpoints(Seams seams, const LeaderConfig& config, LeaderOwner& owner, Journal& journal,
                     HostImages& images, LiveState& state, StandbyImages::Marker marker)
       : seams_(seams),
@@ -36,23 +37,28 @@ class LeaderCheckpoints {
             seams, images, [&owner] { return owner.others(); }, marker),
         marker_(std::move(marker)) {}
 
-  // `hot`: a standby has kept the state current, and `last_mark` is the last checkpoint that it
-  // saw.
+  // Starts the checkpoints of this term. `hot` is true if this replica has kept its state current
+  // as a standby. `last_mark` is the txid of the last checkpoint mark that the standby saw.
   void begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot, TxId last_mark);
   void on_applied(const FrameHeader& frame);
-  // Begins the image or the vote for which a standby waits (R171).
+  // Reads the reports of the other replicas. If a standby has failed at a transaction, that standby
+  // may wait for a newer image or for a comparison of the states. This call begins that work
+  // (R171).
   void hear(const std::vector<wire::ReplicaInfo>& others);
 
-  // For a program. The image has all that is applied now.
+  // Makes a checkpoint that the program has asked for. The image has each transaction that is
+  // applied now.
   kj::Promise<Result<TxId>> run();
-  // See Checkpointer::run_next().
+  // As run(), but never joins a checkpoint that has already begun; see Checkpointer::run_next().
   kj::Promise<Result<TxId>> run_next();
-  // The same for `varve ha checkpoint`. The result says what was done, in lines for people.
+  // As run_next(), for `varve ha checkpoint`. The result describes what was done, in lines for the
+  // operator.
   Task<Result<std::string>> run_and_describe();
-  // See ProgramUpgrade::Log.
+  // Implements the function of this name in ProgramUpgrade::Log.
   Task<Result<TxId>> see_to_image_of_version();
 
-  // See ImageProbe::before_stop().
+  // Call before a clean stop. Replaces a corrupt image if no other host has the state; see
+  // ImageProbe::before_stop().
   Task<Result<void>> before_stop();
   void refuse_more() { closing_ = true; }
   // Begins no more checkpoints, and resolves when the current one has ended.
@@ -80,15 +86,17 @@ class LeaderCheckpoints {
   Journal& journal_;
   HostImages& images_;
   LiveState& state_;
-  ApplyQueue* applier_ = nullptr;  // set by begin()
-  bool closing_ = false;
-  StandbyImages standby_images_;
-  const StandbyImages::Marker marker_;
-  bool is_supplying_ = false;
+  ApplyQueue* applier_ = nullptr;       // null before begin()
+  bool closing_ = false;                // refuse_more() was called
+  StandbyImages standby_images_;        // asks a standby to make an image
+  const StandbyImages::Marker marker_;  // appends a checkpoint mark to the log
+  bool is_supplying_ = false;           // supply_image() runs
+  // The earliest time of the next mark that a standby may request for a comparison of the states.
   std::chrono::nanoseconds next_vote_at_{0};
   kj::Own<Checkpointer> checkpointer_;  // null before begin() and after abandon()
-  kj::Own<ImageProbe> probe_;           // also after stop()
-  Tasks tasks_;                         // destroyed first
+  // Notices when the journal loses its image. Null before begin(), and once the term stops.
+  kj::Own<ImageProbe> probe_;
+  Tasks tasks_;  // destroyed first
 };
 
 }  // namespace varve

@@ -14,10 +14,12 @@ using std::chrono::nanoseconds;
 
 constexpr nanoseconds kReportLook = std::chrono::milliseconds(2);
 constexpr nanoseconds kPollMin = std::chrono::milliseconds(500);
-// For the standbys to apply the end of the log, and for the journal to open.
+// How long a closing replica waits for the standbys to apply the end of the log, and for the
+// journal to open.
 constexpr nanoseconds kSuccessorTimeout = std::chrono::seconds(2);
 
-// Whether the service can continue without this replica. Without other builds it needs no image.
+// True if the service can continue without this replica. That is always so when all replicas have
+// the same build.
 bool has_successor(const std::vector<wire::ReplicaInfo>& others, const LiveState& state) {
   const std::uint64_t build = state.program().build();
   const auto can_lead = [&](const wire::ReplicaInfo& other) {
@@ -52,7 +54,8 @@ bool has_other_build(const std::vector<wire::ReplicaInfo>& others, std::uint64_t
   });
 }
 
-// A standby of another build waits for the leader's word, so it has not applied the transaction.
+// The function does not wait for a standby of another build. Such a standby applies a transaction
+// only after the leader has confirmed that transaction (R170).
 Task<bool> has_live_replica_applied(Clock& clock, const LeaderOwner& owner, std::uint64_t build,
                                     TxId txid) {
   const auto has_applied = [txid](const wire::ReplicaInfo& other) { return other.applied >= txid; };
@@ -105,7 +108,8 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
     co_return seams.log(
         LogLevel::kWarning,
         delivered.error().within("making a last image for the replicas of other builds").text());
-  // The only holder may be the node in this process, so it stays until the image is fetched.
+  // The node in this process may hold the only copy of the image. So the process waits until
+  // another replica has fetched the image.
   co_await wait_for_reports(seams.clock, kSuccessorTimeout + (seams.clock.now() - began),
                             is_passed_on);
 }

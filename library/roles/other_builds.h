@@ -1,5 +1,6 @@
-// What a replica does about other replicas that may disagree with it at a transaction: they have
-// another build, or more memory (protocol R154, R171, R172).
+// Two replicas may disagree about whether apply() fails at a transaction, because they have
+// different builds or different amounts of memory. These functions find out what the other replicas
+// did, and hand a state over to them (protocol R154, R171, R172).
 //
 // Threads: the event loop's.
 #pragma once
@@ -15,19 +16,22 @@
 
 namespace varve {
 
-// A replica that tells no build does not count.
+// True if another replica reports a build that is not `build`. A replica that reports no build does
+// not count.
 bool has_other_build(const std::vector<wire::ReplicaInfo>& others, std::uint64_t build);
 
-// Whether a live replica has applied the transaction at which this replica has failed. It waits
-// until each standby of this build has failed there too, but at most half an election timeout.
+// Returns whether a live replica has applied `txid`, the transaction at which this replica has
+// failed. The function waits until each standby of this build has failed there too, but at most
+// half an election timeout.
 Task<bool> has_live_replica_applied(Clock& clock, const LeaderOwner& owner, std::uint64_t build,
                                     TxId txid);
-// The same, and the last reports of the replicas that are away count too.
+// As has_live_replica_applied(), but the last reports of unreachable replicas count too.
 Task<bool> has_anybody_applied(Clock& clock, const LeaderOwner& owner, std::uint64_t build,
                                TxId txid);
 
-// For a replica that closes. It may be the last one whose build can apply the log. So it waits
-// until another replica has its state, and makes an image if that takes one.
+// Call when the replica closes. This replica may be the last whose build can apply the log. So the
+// function waits until another replica has reached this state, and makes an image if the other
+// replicas need an image for that.
 // Precondition: the state is good and readable, and nothing is applied any more.
 Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOwner& owner,
                          LiveState& state, std::function<Task<Result<OpenedJournal>>()> open);

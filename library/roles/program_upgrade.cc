@@ -63,7 +63,8 @@ Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
 }
 
 Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
-  // The writer of a quorum has raised the configuration already. The record comes second (R46).
+  // The writer of a quorum has already raised the feature version of the configuration. The record
+  // that changes the rules must come after that step (R46).
   CO_TRY(co_await log_.begin_new_rules());
   level_ = std::max(level, kBaseLevel);
   CO_TRY(co_await log_level());  // a leader may have failed between the two steps of raise_level()
@@ -128,9 +129,10 @@ Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
               fmt::format("not all replicas could follow: {}", fmt::join(behind, "; ")));
 }
 
-// Sets the writer's schema before the gate, so that every submission that passes the new gate goes
-// into the new segment.
+// Activates the program's schema. The writer gets the schema before the submit queue's gate does,
+// so that each submission that passes the new gate goes into the new segment.
 void ProgramUpgrade::put_schema_in_force() {
+  CHECK(program_.version() == program_.versions().newest, program_.version());
   log_.writer().set_schema(program_.own().info);
   program_.put_own_schema_in_force();
   queue_.set_gate(program_.gate());
@@ -183,15 +185,17 @@ Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
   co_return of_program + (of_program.empty() || of_level->empty() ? "" : "\n") + *of_level;
 }
 
-// The new rules begin at this record (R151). A journal without nodes keeps the level of its
-// configuration, so there the record alone stops an older release.
+// Commits the record of the feature version level_, at which the rules of that version begin
+// (R151). A journal without nodes never raises its configuration, so there only this record stops
+// an older release.
 Task<Result<void>> ProgramUpgrade::log_level() {
   if (std::max(program_.facts().level(), kBaseLevel) >= level_) co_return ok();
   CO_TRY(co_await log_.apply_record(FrameKind::kFeatureVersion, encode(FeatureVersion{level_})));
   co_return ok();
 }
 
-// Protocol R46.
+// Raises the log to this release's feature version, if all replicas can read that version (protocol
+// R46).
 Task<Result<std::string>> ProgramUpgrade::raise_level(bool force) {
   const std::uint32_t level = newest_level();
   if (program_.facts().level() >= level) co_return std::string();

@@ -45,7 +45,8 @@ class ProgramUpgrade {
     virtual JournalWriter& writer() = 0;
     // Resolves when the record is committed and applied.
     virtual Task<Result<TxId>> apply_record(FrameKind kind, std::string body) = 0;
-    // Commits the record at which the rules of feature version 6 begin, unless they hold.
+    // Commits the record at which the rules of feature version 6 begin, unless the log already has
+    // that record.
     virtual Task<Result<void>> begin_new_rules() = 0;
     // Makes an image of all that is applied now. Resolves when a node or the store has the image.
     virtual kj::Promise<Result<TxId>> checkpoint_now() = 0;
@@ -68,11 +69,12 @@ class ProgramUpgrade {
 
   // The schema for the first segment of this writer's term.
   SchemaInfo schema_to_claim() const;
-  // Whether a checkpoint record should tell the replicas to clear the residue in unions. It does so
-  // only when this state clears residue and all live replicas can do that too (protocol R100).
+  // True if a checkpoint mark should tell the replicas to clear the residue, which is the bytes
+  // that a union keeps of its former field. That is so only when this state clears the residue, and
+  // all live replicas can do that too (protocol R100).
   bool marks_clear_residue() const;
-  // Call when the state has reached the end of the log, and before the first submission. `level`
-  // is that of the journal's configuration.
+  // Call when the state has reached the end of the log, and before the first submission. `level` is
+  // the feature version of the journal's configuration.
   Task<Result<void>> begin(std::uint32_t level);
   // Activates this program's version and schema, and this release's feature version. Returns a
   // description of what was done, for people, or an empty text if all was active already. With
@@ -96,12 +98,13 @@ class ProgramUpgrade {
   Task<Result<TxId>> raise_version(bool force);
 
   Seams seams_;
-  ProgramState& program_;
+  ProgramState& program_;  // what the log says about the program and its schema
   SubmitQueue& queue_;
   Log& log_;
-  const ReplicasOfLastDay replicas_;
-  std::uint32_t level_ = 0;  // that the journal's members allow
-  Turns turns_;
+  const ReplicasOfLastDay replicas_;  // gives the replicas that must be able to follow
+  // The feature version that the journal's configuration permits.
+  std::uint32_t level_ = 0;
+  Turns turns_;  // lets one finalize() run at a time
   Tasks tasks_;  // destroyed first
 };
 

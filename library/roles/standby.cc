@@ -16,13 +16,15 @@ namespace {
 
 // The pause before the standby opens a journal again that it could not read.
 constexpr std::chrono::nanoseconds kOpenAgain = std::chrono::milliseconds(200);
-// Between two looks for an image after a failure of apply(). The pause grows with the failure's
-// age.
+// After apply() has failed, the standby searches for a newer image again and again. The pause
+// between two searches grows with the failure's age, within these bounds.
 constexpr std::chrono::nanoseconds kImageLookMin = std::chrono::milliseconds(100);
 constexpr std::chrono::nanoseconds kImageLookMax = std::chrono::seconds(2);
-// A skip or another attempt usually ends a failure within this time, so no line is logged yet.
+// The standby logs a failure of apply() only after this time, because a skip or another attempt
+// usually ends the failure sooner.
 constexpr std::chrono::nanoseconds kQuietFailure = std::chrono::seconds(3);
-// Between two attempts at a transaction that has lacked memory. The pause doubles.
+// The bounds of the pause before the standby tries a transaction again that has failed for lack of
+// memory. The pause doubles with each attempt.
 constexpr std::chrono::nanoseconds kMemoryPauseMin = std::chrono::milliseconds(500);
 constexpr std::chrono::nanoseconds kMemoryPauseMax = std::chrono::seconds(16);
 
@@ -51,7 +53,7 @@ Standby::Standby(Seams seams, JournalOpener opener, const Shared& shared)
 Task<void> Standby::keep_following() {
   while (!state_.unlogged()) {
     auto followed = co_await follow_once();
-    if (followed) continue;  // the state is made anew
+    if (followed) continue;  // the state is loaded again, or the transaction is tried again
     if (opened_.journal.get() != nullptr)
       co_await compare_with_log(*opened_.journal, state_, followed.error());
     forget_journal();
@@ -70,8 +72,8 @@ Task<Result<void>> Standby::follow_once() {
   {
     const Turns::Turn turn = co_await roles_.take();
     const Result<void> prepared = co_await prepare();
-    // A lost journal is noted while the turn is held. Otherwise a candidacy could find the journal
-    // open, and claim it (S24).
+    // Record a lost journal before the mutex is released. Otherwise a campaign could find the
+    // journal open, and become its writer (S24).
     if (!prepared) rescue_.hear(prepared.error());
     CO_TRY(prepared);
   }
@@ -90,8 +92,9 @@ Task<Result<void>> Standby::follow_once() {
   co_return co_await kj::mv(following);
 }
 
-// Protocol R171 and R172. Resolves when the failure of apply() has ended without a record, or the
-// state is forgotten. The follower has stopped then.
+// Waits for a failure of apply(), and then tries to get past the failure without a skip record
+// (protocol R171, R172). Resolves when the standby should apply the transaction again, or should
+// load a newer image. The follower has stopped by then.
 Task<Result<void>> Standby::until_healed() {
   const std::optional<ApplyFailure>& failure = state_.failure();
   while (true) {
@@ -111,11 +114,11 @@ Task<Result<void>> Standby::until_healed() {
           co_await bring_image(seams_, *opened_.images, *opened_.journal, txid);
       has_image = brought.value_or(false);
     }
-    if (!failure || failure->txid != txid) continue;  // a record has come meanwhile
+    if (!failure || failure->txid != txid) continue;  // a skip has arrived meanwhile
     const bool is_due =
         failure->lacks_memory() && seams_.clock.now() >= next_attempt_after(*failure);
-    // Unless somebody has applied the transaction, its leader may skip it. So only a candidate
-    // tries.
+    // If no replica has applied the transaction, the leader may still skip it. So this standby does
+    // not apply the transaction again, and only searches the log for a skip.
     if (is_due && failure->was_searched && !failure->was_applied) state_.resume_search_for_skip();
     if (!has_image && !(is_due && failure->was_applied)) continue;
     co_await follower_->stop();
@@ -158,9 +161,10 @@ Task<Result<void>> Standby::prepare() {
   const Result<void> begun = co_await recovery.begin();
   reporting = nullptr;
   if (begun) state_.end_start();
-  // A replica whose process died of a transaction stays up. So the operator's tools hear of that
-  // transaction, and `varve ha skip` reaches the replica (R87). So does one with a node beside it,
-  // which the skip needs, and one that can get a newer image from its leader (R171).
+  // A failure of apply() during the start usually fails the start. The replica stays up in three
+  // cases. Its last process crashed at the transaction, so the operator's tools must be able to
+  // reach the replica (R87). Or the process has a journal node, which a skip needs. Or the replica
+  // can get a newer image from its leader (R171).
   const std::optional<ApplyFailure>& failure = state_.failure();
   const bool stays_up = failure && failure->is_in_apply() &&
                         (failure->cause == ApplyFailure::Cause::kDied || config_.has_node_beside ||
@@ -172,7 +176,8 @@ Task<Result<void>> Standby::prepare() {
   co_return ok();
 }
 
-// The old state may be the last copy, so it stays until the host has a good image (R171).
+// Replaces a state whose next transaction was purged from the log. The old state may be the last
+// copy of the data, so the standby keeps that state until the host has a good image (R171).
 Task<Result<void>> Standby::replace_purged_state() {
   const TxId start = opened_.journal->start().txid;
   const std::string what =
@@ -187,7 +192,7 @@ Task<Result<void>> Standby::replace_purged_state() {
   co_return ok();
 }
 
-// Reports each second, until prepare() drops the task.
+// Reports the progress of the load each second, until prepare() drops this task.
 Task<void> Standby::report_load() {
   constexpr unsigned kSecondsPerLine = 5;
   KJ_DEFER(load_progress_.clear());
@@ -200,8 +205,9 @@ Task<void> Standby::report_load() {
   }
 }
 
-// The state may have been wrong since the replicas last agreed, so its images since then are set
-// aside. The journal nodes have other ones.
+// Drops a state that differs from the state of the other replicas. This state may have been wrong
+// since the replicas last agreed, so the images since then are set aside too. The journal nodes
+// have other images.
 Task<Result<void>> Standby::forget_doubted_state() {
   state_.forget();
   return opened_.images->set_aside_above(checks_.agreed());
@@ -216,7 +222,7 @@ void Standby::note(const Error& problem) {
 }
 
 void Standby::forget_journal() {
-  // The members may have changed since the open.
+  // Give the rescue the newest members, which may have changed since the journal was opened.
   if (opened_.journal.get() != nullptr && !rescue_.loss()) rescue_.note(*opened_.journal);
   asked_.cancel("the journal is opened again");
   checks_.stop();
@@ -235,6 +241,7 @@ Task<void> Standby::stop() {
 }
 
 OpenedJournal Standby::hand_over() {
+  CHECK(follower_.get() == nullptr);
   asked_.cancel("the replica changes its role");
   checks_.stop();
   OpenedJournal taken;
@@ -258,7 +265,8 @@ void Standby::watch(const std::vector<wire::ReplicaInfo>& others,
   watch_.look(reached(), has_more, others, stall_time);
 }
 
-// A standby that has the frames, and waits for the word of their leader, is not stalled (R170).
+// Returns the txid by which the standby's progress is judged. A standby that has received the
+// frames, and only waits for the leader to confirm them, is not stalled (R170).
 TxId Standby::reached() const {
   const bool waits = follower_.get() != nullptr && follower_->awaits_leader();
   return waits ? follower_->committed() : state_.applied();

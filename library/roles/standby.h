@@ -1,11 +1,13 @@
-// The role of a replica that does not lead. It opens the journal, loads an image and the log behind
-// it, and then applies each committed frame. After a failure it opens the journal anew, and goes on
-// with the state that it has. After a failure of apply() it tries again, or loads a newer image.
-// When the replica campaigns, the leader takes the open journal.
+// The role of a replica that does not lead. The standby opens the journal, loads an image and the
+// log after it, and then applies each committed frame. After an error the standby opens the journal
+// again, and continues with the state that it has. After a failure of apply() it tries the
+// transaction again, or loads a newer image. When the replica campaigns, the leader takes the open
+// journal.
 //
-// Owns:    the open journal and its images, while no leader has them.
-// Threads: the event loop's.
-// Errors:  it tries again for ever, and problem() says why it does not follow now.
+// Owns:      the open journal and its images, while no leader has them.
+// Threads:   the event loop's.
+// Errors:    the standby tries again for ever, and problem() says why it does not follow now.
+// Invariant: a follower exists only while the standby has the open journal.
 #pragma once
 
 #include <kj/async.h>
@@ -16,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/patience.h"
 #include "base/turns.h"
@@ -49,6 +52,7 @@ class StallDetector {
     applied_ = applied;
     if (!is_behind) return;
     if (!waiting_) waiting_.emplace(clock_, stall_time);
+    CHECK(readable_ <= furthest_, readable_.value, furthest_.value);
     is_stalled_ = is_stalled_ || waiting_->is_over();
   }
 
@@ -67,19 +71,20 @@ class StallDetector {
   }
 
   const Clock& clock_;
-  TxId applied_;
-  TxId furthest_;
-  TxId readable_;
+  TxId applied_;                     // the standby's txid at the last call of look()
+  TxId furthest_;                    // the highest txid that an eligible replica has reported
+  TxId readable_;                    // the txid that this standby should be able to reach
   std::optional<Patience> waiting_;  // runs while the standby is behind and stays at applied_
-  bool is_stalled_ = false;
+  bool is_stalled_ = false;          // waiting_ has run out
 };
 
-// Starts a task that nobody waits for. Dropping the result cancels it.
+// Starts a task that nobody waits for. Dropping the returned promise cancels the task.
 kj::Promise<void> run_eagerly(kj::Promise<void> task);
 
 class Standby {
  public:
-  // What the two roles of a replica share. All of it outlives the standby.
+  // The objects that the standby and the leader of one replica share. Each must outlive the
+  // standby.
   struct Shared {
     const LeaderConfig& config;
     const LeaderOwner& owner;
@@ -87,35 +92,42 @@ class Standby {
     StateRescue& rescue;
     StateChecks& checks;
     ViewPublisher& views;
-    Turns& roles;  // held while the role changes, and while the state is being loaded
+    Turns& roles;  // a mutex, held while the role changes or the state loads
   };
 
   Standby(Seams seams, JournalOpener opener, const Shared& shared);
 
-  // Opens the journal, and brings the state to what is known to be committed. It also succeeds when
-  // apply() has thrown, and only a record in the log can help. Precondition: `roles` is held.
+  // Opens the journal, and brings the state to the txid that is known to be committed. The call
+  // also succeeds when apply() has thrown and the standby must wait for a skip record.
+  // Precondition: the caller holds `roles`.
   Task<Result<void>> prepare();
-  // `ahead` names the nodes that have more than a txid, for all later calls of follow().
+  // Sets the function that names the nodes whose logs reach beyond a given txid. Each later
+  // follow() uses that function to leave a node that lags.
   void set_members_ahead(MembersAhead ahead) { ahead_ = std::move(ahead); }
   // Follows the journal until stop().
   void follow() { following_ = run_eagerly(keep_following()); }
-  // Stops between two frames. Precondition: `roles` is held, or the replica is closing.
+  // Stops following between two frames. Precondition: the caller holds `roles`, or the replica is
+  // closing.
   Task<void> stop();
   // Gives the open journal to a leader. Precondition: prepare() has succeeded after stop().
   OpenedJournal hand_over();
-  // The replica leads now, so the last failure to follow is outdated.
+  // Clears problem(). Call when the replica leads, because the last failure to follow is outdated
+  // then.
   void forget_problem() { problem_.reset(); }
   // Closes the journal, if it is open.
   Task<Result<void>> close();
 
-  // Opens the journal for another use. The role does not keep the result.
+  // Opens the journal a second time, for the caller's own use. The standby does not keep the
+  // result.
   Task<Result<OpenedJournal>> open_apart() const { return open_(); }
 
-  // Its journal is null while a leader has it, and while it cannot be read.
+  // The open journal and its images. The journal is null while a leader has it, and while it cannot
+  // be opened.
   OpenedJournal& opened() { return opened_; }
   const OpenedJournal& opened() const { return opened_; }
   const std::optional<Error>& problem() const { return problem_; }
-  // How far a load is that has taken a second or more; empty: there is none.
+  // Describes the progress of a load of the state that has run for a second or more. The text is
+  // empty at all other times.
   const std::string& load_progress() const { return load_progress_; }
 
   // Notes whether the state has advanced. After `stall_time` without progress, while more is
@@ -124,10 +136,11 @@ class Standby {
   bool is_stalled() const { return watch_.is_stalled_at(reached()); }
   bool members_are_ahead() const { return ahead_ && !ahead_(state_.applied()).empty(); }
 
-  // As Journal's. Errors: kBusy: the journal is not open, or the role has changed.
+  // These two ask the open journal, as the functions of Journal with the same names do.
+  // Errors: kBusy: the journal is not open, or the role has changed.
   kj::Promise<Result<Outcome>> outcome(Ticket ticket);
   kj::Promise<Result<LogPosition>> newest_end();
-  // Fills in how far the state and the log are.
+  // Fills in the txids of the state, and the size of the log.
   void report(Status& status) const;
 
  private:
@@ -143,7 +156,7 @@ class Standby {
   void forget_journal();
 
   Seams seams_;
-  const JournalOpener open_;
+  const JournalOpener open_;  // opens the journal
   const LeaderConfig& config_;
   const LeaderOwner& owner_;
   LiveState& state_;
@@ -152,16 +165,19 @@ class Standby {
   ViewPublisher& views_;
   Turns& roles_;
 
-  StallDetector watch_;
-  TxId committed_;  // as the journal has shown it last
-  MembersAhead ahead_;
-  OpenedJournal opened_;
+  StallDetector watch_;   // see is_stalled()
+  TxId committed_;        // the highest committed txid that the journal has reported
+  MembersAhead ahead_;    // see set_members_ahead(); may be empty
+  OpenedJournal opened_;  // see opened()
+  // Applies the committed frames; null while not following.
   kj::Own<StateFollower> follower_;
-  std::optional<Error> problem_;
-  std::string said_;  // the problem that was logged last
-  std::string load_progress_;
-  kj::Canceler asked_;                     // requests to the journal
-  kj::Promise<void> following_ = nullptr;  // destroyed first
+  std::optional<Error> problem_;  // why the standby does not follow now
+  std::string said_;              // the text of the problem that was logged last
+  std::string load_progress_;     // see load_progress()
+  // Cancels the requests to the journal when the standby gives the journal up.
+  kj::Canceler asked_;
+  // The task keep_following(). This field is the last, so that it is destroyed first.
+  kj::Promise<void> following_ = nullptr;
 };
 
 }  // namespace varve

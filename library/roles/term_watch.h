@@ -15,13 +15,14 @@
 
 namespace varve {
 
-// Resolves with the time that has passed. `timeout` may change, and 0 stands for no limit.
+// Resolves when the leader has lacked its lease for `timeout()`, and gives that time. The result of
+// `timeout` may change, and 0 stands for no limit.
 inline Task<std::chrono::nanoseconds> until_lease_is_lost(
     Clock& clock, std::shared_ptr<const ReignHold> hold,
     std::function<std::chrono::nanoseconds()> timeout) {
   using std::chrono::nanoseconds;
   constexpr nanoseconds kLookInterval = std::chrono::milliseconds(250);
-  // A shorter lapse is usual on a busy machine, and the lease itself may last for a second.
+  // The term survives at least this long without a lease. Shorter gaps are usual on a busy machine.
   constexpr nanoseconds kLapseMin = std::chrono::seconds(1);
   const auto lacks_lease = [&] {
     return clock.since_boot() >= hold->from() && !hold->holds(clock.since_boot());
@@ -30,8 +31,8 @@ inline Task<std::chrono::nanoseconds> until_lease_is_lost(
     co_await at_tick_within(clock, kLookInterval);
     if (!lacks_lease() || timeout().count() == 0) continue;
     const nanoseconds allowed = std::max(timeout(), kLapseMin);
-    // A slow store grants leases that are over when they arrive. Each still shows that no other
-    // replica had begun to lead.
+    // A slow store grants leases that have already expired when they arrive. Such a grant still
+    // proves that no other replica had begun to lead, so each grant restarts the wait.
     const nanoseconds granted = hold->until();
     for (Patience patience(clock, allowed); lacks_lease() && hold->until() <= granted;) {
       if (patience.is_over()) co_return allowed;

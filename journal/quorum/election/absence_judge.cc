@@ -36,9 +36,9 @@ bool AbsenceJudge::is_away(const Member& voter, const Said& said) const {
 bool AbsenceJudge::awaits_learner(const Configuration& configuration) const {
   if (configuration.alone_since.value == 0) return false;
   return std::ranges::any_of(configuration.members, [this](const Member& member) {
-    const auto patience = is_silent(member.address) ? kForASilentLearner : kForThePartner;
+    const auto timeout = is_silent(member.address) ? kForASilentLearner : kForThePartner;
     return member.role == MemberRole::kLearner && !is_directory(member) &&
-           !looked_at_.contains(member.address) && clock_.now() - began_ < patience;
+           !looked_at_.contains(member.address) && clock_.now() - began_ < timeout;
   });
 }
 

@@ -28,7 +28,7 @@ inline bool is_sound(const wire::CopyState& state) {
 
 class AbsenceJudge {
  public:
-  // What a voter has told this attempt.
+  // What one voter has answered to the candidate in this attempt.
   struct Said {
     const wire::CopyState* state = nullptr;  // null: the voter has not answered
     const PromiseAnswer* promise = nullptr;  // null: the voter has given no promise
@@ -39,16 +39,17 @@ class AbsenceJudge {
   AbsenceJudge(const Clock& clock, const VoterProbes* probes)
       : clock_(clock), probes_(probes), began_(clock.now()) {}
 
-  // The first query of the member's copy (look_at_any_lineage()) has ended, with or without
-  // success.
+  // Records that the candidate's first query of this member has ended, with or without success.
+  // That query is look_at_any_lineage().
   void note_look(const std::string& address) { looked_at_.insert(address); }
-  // Ignored before note_look(): that query may still find a higher lineage, which stops the
-  // candidate (R65).
+  // Records that a connection or a request to this member has failed. The call is ignored before
+  // note_look(), because the first query may still find a higher lineage, which stops the candidate
+  // (R65).
   void note_failure(const std::string& address);
   void note_answer(const std::string& address) { failed_.erase(address); }
   void note_promise();
 
-  // The member's last connection or promise has failed.
+  // True if the candidate's last connection or request to this member has failed.
   bool has_failed(const std::string& address) const { return failed_.contains(address); }
   // True if the attempt cannot count on `voter`.
   bool is_away(const Member& voter, const Said& said) const;
@@ -60,11 +61,14 @@ class AbsenceJudge {
   bool is_silent(const std::string& address) const;
 
   const Clock& clock_;
-  const VoterProbes* probes_;
-  const std::chrono::nanoseconds began_;
+  const VoterProbes* probes_;             // null if the process is no replica
+  const std::chrono::nanoseconds began_;  // the start of this attempt
+  // When the first voter promised.
   std::optional<std::chrono::nanoseconds> first_promise_at_;
-  std::set<std::string> looked_at_;  // addresses
-  std::set<std::string> failed_;     // addresses
+  // The addresses of the members whose first query has ended.
+  std::set<std::string> looked_at_;
+  // The addresses of the members whose last request has failed. Each is in looked_at_ too.
+  std::set<std::string> failed_;
 };
 
 }  // namespace varve

@@ -125,8 +125,9 @@ Task<Result<BallotFinding>> Arbiter::look_at(Ballot ballot) {
   co_return co_await read_ballot(*store_, ballot);
 }
 
-// An unsafe store could let both nodes win, so it decides no more ballots (S27). A verdict that it
-// has already still counts. Otherwise a pair that has lost a node could not even be moved.
+// Varve asks an unsafe store for no new verdict, because that store could let both nodes win (S27).
+// A verdict that the store already holds still counts. Otherwise the operator could not move a pair
+// that has lost a node to a safe store.
 Task<Result<BallotFinding>> Arbiter::earlier_verdict(Ballot ballot, Error refusal) {
   if (fitness_.verdict()) co_return fail(std::move(refusal));
   CO_ASSIGN_OR_RETURN(const BallotFinding found, co_await read_ballot(*store_, ballot));
@@ -146,7 +147,8 @@ kj::Promise<void> Arbiter::note_when_late(const Ballot& ballot) {
 void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
   wire::ArbiterView next{ArbiterState::kAway, view_.address, ballot.id};
   if (found) {
-    // A read that found the ballot open may have begun before this process got its verdict.
+    CHECK((found->state == ArbiterState::kDecided) != found->winner.is_nil(), to_hex(ballot.id));
+    // Ignore an outdated answer: this read may have begun before this process won the ballot.
     if (found->state == ArbiterState::kOpen && ballot.id == verdict_.ballot) return;
     next.state = found->state;
     next.winner = found->winner;
@@ -156,8 +158,8 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
     next.problem = fmt::format("the arbiter {} cannot be used, so each commit needs both nodes: {}",
                                view_.address, found.error().text());
   }
-  // Error texts name objects, which differ from one attempt to the next. So failure_ decides
-  // whether an error is new.
+  // The text of a store's error names an object, and each attempt uses another object. So failure_,
+  // and not a comparison of the texts, decides whether an error is new.
   const bool is_new = found ? next.state != view_.state || next.problem != view_.problem
                             : failure_.note(found.error());
   if (found) failure_.clear();
@@ -193,6 +195,7 @@ void Arbiter::ask_for(const Configuration& configuration, Uuid disk) {
 }
 
 Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
+  CHECK(asking_.contains({ballot.id, disk}), to_hex(ballot.id));
   const Result<BallotFinding> found = co_await decide(ballot, disk);
   if (found && found->winner == disk) {
     CHECK(verdict_.ballot != ballot.id, to_hex(ballot.id), "a tie-breaker record has two winners");
@@ -200,7 +203,7 @@ Task<void> Arbiter::ask(Ballot ballot, Uuid disk) {
   }
   note(ballot, found);
   if (!found || ballot != followed()) {
-    look_is_due_ = true;  // the request may have taken effect
+    look_is_due_ = true;  // a failed request may still have decided the ballot
     hurry_.raise();
   }
   changed_.raise();

@@ -4,10 +4,12 @@
 // publishes the result as view(). ask_for() requests a verdict in the background. A writer also
 // creates ballots here, each under a new id (R54), and removes the obsolete ones.
 //
-// Owns:    all calls to the store. A call continues after its caller has gone, so no caller waits
-//          for a store that hangs. The polling keeps the store's client connected.
-// Threads: the event loop's.
-// Errors:  view() has the last error, and each cause is logged once.
+// Owns:      all calls to the store. A call continues after its caller has gone, so no caller waits
+//            for a store that hangs. The polling keeps the store's client connected.
+// Threads:   the event loop's.
+// Errors:    view() has the last error, and each cause is logged once.
+// Invariant: one ballot has at most one winner, and one request at a time runs for each ballot and
+//            disk.
 #pragma once
 
 #include <kj/memory.h>
@@ -33,9 +35,10 @@
 
 namespace varve {
 
+// The time between two polls of a ballot while the arbiter is healthy.
 inline constexpr std::chrono::seconds kBallotLook{10};
 
-// Reads Options::arbiter. Errors: kInvalidArgument.
+// Parses the text of Options::arbiter. Errors: kInvalidArgument.
 Result<StoreAddress> parse_arbiter_address(std::string_view text);
 
 class Arbiter {
@@ -93,24 +96,31 @@ class Arbiter {
   Seams seams_;
   const JournalIdentity journal_;
   const StoreAddress address_;
-  kj::Own<AsyncStore> store_;  // null until it is open
+  kj::Own<AsyncStore> store_;  // null until open() has succeeded
   bool is_checked_ = false;    // the store has passed check() since the last error
+  // Tests whether the store is safe enough to decide ballots.
   StoreFitness fitness_{seams_, address_};
-  Ballot of_nodes_;
+  Ballot of_nodes_;  // the ballot of the configuration that the nodes report
+  // The ballot of the configuration of this process's writer; nullopt: the process has no writer.
   std::optional<Ballot> of_writer_;
-  std::chrono::nanoseconds looked_at_{0};
-  bool watches_ = false;
-  bool look_is_due_ = false;
-  std::optional<TxId> swept_at_;            // the configuration record of the last sweep()
-  bool sweep_failed_ = false;               // sweep() is repeated after the next poll
-  Uuid unnamed_;                            // the newest ballot of make(), until a record names it
-  std::set<std::pair<Uuid, Uuid>> asking_;  // the requests in flight, as (ballot, disk)
-  wire::ArbiterView view_;
-  RecurringFailure failure_;  // of the calls to the store
-  BallotVerdict verdict_;
-  Signal hurry_;
-  Signal changed_;
-  Tasks tasks_;  // destroyed first
+  std::chrono::nanoseconds looked_at_{0};  // see looked_at()
+  bool watches_ = false;                   // the polling task, watch(), has been started
+  bool look_is_due_ = false;               // the next poll begins without a pause
+  // The txid of the configuration record for which sweep() has last run.
+  std::optional<TxId> swept_at_;
+  bool sweep_failed_ = false;  // sweep() must run again after the next poll
+  // The newest ballot that this process has created, while no configuration record names that
+  // ballot. sweep() must keep the ballot.
+  Uuid unnamed_;
+  // The requests for a verdict that are in flight, as pairs of a ballot and a disk.
+  std::set<std::pair<Uuid, Uuid>> asking_;
+  wire::ArbiterView view_;  // see view()
+  // Remembers the store's last error, so that the log names each cause once.
+  RecurringFailure failure_;
+  BallotVerdict verdict_;  // see verdict()
+  Signal hurry_;           // ends the pause between two polls
+  Signal changed_;         // see when_changed()
+  Tasks tasks_;            // destroyed first
 };
 
 // Fills in Status::copies. `committed`: the highest txid known to be committed. `arbiter` may be

@@ -22,16 +22,17 @@
 namespace varve {
 
 struct Ballot {
-  Uuid namespace_id;
+  Uuid namespace_id;  // of the journal
   Uuid id;  // the high half is the epoch of the writer that created it; nil: there is no ballot
-  std::array<Member, 2> voters;
+  std::array<Member, 2> voters;  // in the order of the configuration
 
   bool operator==(const Ballot&) const = default;
 };
 
+// The state of one ballot, as a read of the store has found it.
 struct BallotFinding {
   wire::ArbiterState state = wire::ArbiterState::kIdle;
-  Uuid winner;  // set only with kDecided
+  Uuid winner;  // the winner's disk; nil unless the state is kDecided
 };
 
 // Tests that a second create fails and that a removed object is gone. Errors: kRefused: this store

@@ -30,7 +30,7 @@ void take_segments(const wire::Segments& held, WonReign& reign) {
 
 Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate, WonReign reign,
                                         PromiseAnswer chosen, NodeConnection& connection,
-                                        std::chrono::nanoseconds patience) {
+                                        std::chrono::nanoseconds timeout) {
   const LogPosition end = chosen.state.end();
   // A candidate continues only a copy that is certain, readable and without a hole (R11).
   CHECK(chosen.state.tail_certain && !chosen.state.holed && !chosen.left_out, chosen.address);
@@ -45,7 +45,7 @@ Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate,
     std::vector<LogPosition> after{reign.base};
     CO_ASSIGN_OR_RETURN(kj::Own<FrameStream> stream,
                         co_await FrameStream::open(ready, chosen.address, reign.journal,
-                                                   std::move(after), end, patience));
+                                                   std::move(after), end, timeout));
     while (stream->position().txid < end.txid) {
       CO_ASSIGN_OR_RETURN(const std::vector<FramePtr> frames, co_await stream->next());
       reign.tail.insert(reign.tail.end(), frames.begin(), frames.end());

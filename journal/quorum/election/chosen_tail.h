@@ -17,6 +17,6 @@ namespace varve {
 // Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
 Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate, WonReign reign,
                                         PromiseAnswer chosen, NodeConnection& connection,
-                                        std::chrono::nanoseconds patience);
+                                        std::chrono::nanoseconds timeout);
 
 }  // namespace varve

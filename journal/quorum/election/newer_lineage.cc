@@ -12,11 +12,11 @@ namespace varve {
 
 Task<Result<wire::CopyState>> look_at_any_lineage(Seams seams, std::string address,
                                                   JournalIdentity journal,
-                                                  std::chrono::nanoseconds patience) {
+                                                  std::chrono::nanoseconds timeout) {
   wire::Open open;
   open.journal = journal.name;
   CO_ASSIGN_OR_RETURN(const OpenedConnection node,
-                      co_await open_connection(seams, address, std::move(open), patience));
+                      co_await open_connection(seams, address, std::move(open), timeout));
   const auto* copy = std::get_if<wire::CopyState>(&node.opened);
   if (copy == nullptr || copy->namespace_id != journal.namespace_id)
     co_return fail(ErrorCode::kForeign,

@@ -18,7 +18,7 @@ namespace varve {
 // node has no copy with this journal's namespace.
 Task<Result<wire::CopyState>> look_at_any_lineage(Seams seams, std::string address,
                                                   JournalIdentity journal,
-                                                  std::chrono::nanoseconds patience);
+                                                  std::chrono::nanoseconds timeout);
 
 // If `copy` has a higher lineage than `journal`, returns the error that forbids further writes.
 std::optional<Error> superseded_by(const JournalIdentity& journal, const wire::CopyState& copy,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/tick.h"
 #include "journal/quorum/election/candidacy.h"
 
@@ -34,6 +35,7 @@ bool NodeProbe::passes() const {
 
 // The probe in flight counts as a sample as soon as it has taken longer than the last one.
 std::vector<std::chrono::nanoseconds> NodeProbe::sorted_times() const {
+  CHECK(times_.size() <= kProbesKept, times_.size());
   if (failed_) return {wire::Reach::kNever};
   std::vector<std::chrono::nanoseconds> times(times_.begin(), times_.end());
   if (times.empty() || waited_ > times.back()) times.push_back(waited_);
@@ -70,8 +72,8 @@ Task<bool> NodeProbe::probe() {
   kj::Own<NodeConnection> connection = kj::mv(idle_);
   if (connection.get() == nullptr) {
     wire::Open open = wire::Open::of(journal_);
-    const std::chrono::nanoseconds patience = CandidacyOptions().node_patience;
-    auto opened = co_await NodeConnection::open(seams_, address_, std::move(open), patience);
+    const std::chrono::nanoseconds timeout = CandidacyOptions().node_patience;
+    auto opened = co_await NodeConnection::open(seams_, address_, std::move(open), timeout);
     if (!opened) co_return false;
     connection = kj::mv(*opened);
     waited_ = std::chrono::nanoseconds(0);

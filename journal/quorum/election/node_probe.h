@@ -4,8 +4,8 @@
 // data behind it.
 //
 // Threads: the event loop's.
-// Times:   count only while this process runs, so a busy event loop does not make the network look
-//          slow.
+// Times:   a round trip counts only the time in which this process runs, so a busy event loop does
+//          not make the network look slow.
 // Errors:  after a failed probe, all times are wire::Reach::kNever until a probe is answered.
 #pragma once
 
@@ -28,7 +28,8 @@ namespace varve {
 
 class NodeProbe {
  public:
-  // True if another node than the member has answered, as after a change of IP addresses (R162).
+  // Returns true if the answer comes from a node that is not the expected member. That happens when
+  // IP addresses have changed (R162).
   using IsStranger = std::function<bool(const wire::CopyState&)>;
 
   // `journal` must outlive the probe.
@@ -58,16 +59,18 @@ class NodeProbe {
 
   Seams seams_;
   const JournalIdentity& journal_;
-  const std::string address_;
+  const std::string address_;  // of the node
   const IsStranger is_stranger_;
+  // The connection between two probes; null while a probe uses the connection.
   kj::Own<NodeConnection> idle_;
-  std::deque<std::chrono::nanoseconds> times_;  // oldest first
-  std::chrono::nanoseconds answered_in_{0};     // the round trip of the last answered probe
-  std::chrono::nanoseconds waited_{0};          // the age of the probe in flight
-  std::chrono::nanoseconds counted_at_{0};
-  bool failed_ = false;  // the last probe got no answer
-  Signal hurry_;
-  Tasks tasks_;  // destroyed first
+  // The last five round trips, oldest first.
+  std::deque<std::chrono::nanoseconds> times_;
+  std::chrono::nanoseconds answered_in_{0};  // the round trip of the last answered probe
+  std::chrono::nanoseconds waited_{0};       // the age of the probe in flight
+  std::chrono::nanoseconds counted_at_{0};   // when count() last added to waited_
+  bool failed_ = false;                      // the last probe got no answer
+  Signal hurry_;                             // ends the pause before the next probe
+  Tasks tasks_;                              // destroyed first
 };
 
 }  // namespace varve

@@ -16,33 +16,38 @@ namespace varve {
 
 struct SeenCopy {
   wire::CopyState state;
-  Configuration configuration;  // of its log; empty when it cannot be read
+  // The newest configuration in the copy's log; empty if that configuration cannot be read.
+  Configuration configuration;
 };
 using SeenCopies = std::map<std::string, SeenCopy>;  // by address
 
-// Counts the voters of one configuration that have answered with the disk that the configuration
-// names.
+// The result of count_voters(). A voter counts only if it has answered with the disk that the
+// configuration names.
 struct VoterCount {
-  std::size_t answered = 0;
-  std::size_t hear_a_writer = 0;
-  std::string writer_alive;  // the live writer, as one of the voters that hear it names it
+  std::size_t answered = 0;       // the voters that have answered
+  std::size_t hear_a_writer = 0;  // the voters for which hears_writer() is true
+  std::string writer_alive;       // the name of that live writer, for messages
 };
 
-// True if the copy takes another writer for alive. `own`: the writer id of this attempt.
+// True if the node of this copy believes that another writer is alive. `own` is the writer id of
+// this attempt.
 bool hears_writer(const wire::CopyState& state, Uuid own);
 VoterCount count_voters(const SeenCopies& seen, const Configuration& counting, Uuid own);
 
-// The copy with the best log; null: there is none.
+// Returns the copy with the best log: the highest epoch, and then the highest txid. Returns null if
+// no copy qualifies.
 const SeenCopy* best_seen(const SeenCopies& seen, bool only_sound);
 // True if any configuration seen so far names a voter at `address`. The candidate does not know yet
 // which of the configurations counts.
 bool may_vote(const SeenCopies& seen, const std::string& address);
-// True if too few of the voters that have answered are left after the refusals: fewer than
-// `majority`, or no majority of those that have answered. A silent voter does not count (R72).
+// True if so many voters have refused their promise that the attempt cannot win. `refused` has
+// their disks. The attempt is lost when the willing voters are fewer than `majority`, or are no
+// majority of the voters that have answered. A silent voter does not count (R72).
 bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused,
                                 std::size_t majority);
 
-// For people: where the log of a member that has promised ends, and why that may not be enough.
+// Returns a text for error messages: where the log of a member ends, and whether that log is
+// uncertain or corrupt. The member has given its promise.
 std::string position_text(const wire::CopyState& state);
 
 }  // namespace varve

@@ -6,6 +6,7 @@
 #include <bit>
 #include <utility>
 
+#include "base/check.h"
 #include "journal/lease_setting.h"
 #include "journal/quorum/election/arbiter.h"
 #include "journal/quorum/election/election_links.h"
@@ -20,9 +21,11 @@ constexpr std::chrono::nanoseconds kQuickestCommit = std::chrono::milliseconds(1
 constexpr std::chrono::nanoseconds kRoundTripMax = std::chrono::milliseconds(300);
 // A node counts as silent when its report is this late.
 constexpr std::chrono::nanoseconds kReportIsLate = std::chrono::milliseconds(150);
-// A leader whose probes are lost falls silent after the first time, and again after the second.
+// A leader pauses its heartbeats when its probes have failed for kProbesAreLost. If no standby
+// takes over, the leader waits kBetweenSilences before the next pause.
 constexpr std::chrono::seconds kProbesAreLost{3};
 constexpr std::chrono::minutes kBetweenSilences{2};
+// The factors of is_far_quicker(), for the usual and for the worst round trip.
 constexpr int kFarSlower = 100;
 constexpr int kFarSlowerAtWorst = 10;
 
@@ -32,6 +35,7 @@ bool is_majority(std::uint64_t voters, const Configuration& configuration) {
 
 // The time within which the quickest `majority` voters have answered. Never 0, which means unknown.
 std::chrono::microseconds time_of(std::size_t majority, std::vector<std::chrono::nanoseconds> all) {
+  CHECK(majority >= 1 && majority <= all.size(), majority, all.size());
   std::ranges::sort(all);
   return std::max(std::chrono::ceil<std::chrono::microseconds>(all[majority - 1]),
                   std::chrono::microseconds(1));
@@ -149,8 +153,9 @@ bool VoterProbes::is_cut_off(const std::vector<std::string>& owing) {
   });
 }
 
-// The reports of the standbys may be lost too. So the leader judges by the last ones that it
-// saw. Its silence has an end, because all hosts may have the same fault.
+// The same fault may drop the standbys' reports, so the leader relies on the last reports that it
+// has received. The pause of the heartbeats is limited, because all hosts may have the same fault,
+// and then no standby could lead.
 bool VoterProbes::must_let_standby_try(Epoch epoch, bool is_heard) {
   const std::chrono::nanoseconds now = clock_.now();
   const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
@@ -161,6 +166,7 @@ bool VoterProbes::must_let_standby_try(Epoch epoch, bool is_heard) {
     silent_until_ = {};
     return false;
   }
+  CHECK(silent_until_ < silent_from_, silent_until_.count(), silent_from_.count());
   if (now < silent_until_) return true;
   if (!is_heard || !had_standby_) silent_from_ = std::max(silent_from_, now + kProbesAreLost);
   if (now < silent_from_) return false;
@@ -181,7 +187,8 @@ std::optional<Error> VoterProbes::fence_above(Epoch epoch) const {
                    fmt::format("the term of epoch {} is over: {} has promised epoch {}",
                                epoch.value, voter.member->address, said->copy.promised.value));
   }
-  // Its links to the voters that have promised may be the broken ones.
+  // A writer without a majority may hear nothing from the voters that have promised. So that writer
+  // also believes another replica which reports that it leads in a higher epoch.
   if (reaches_majority(reach(), arbiter_view(), links_.configuration())) return std::nullopt;
   for (const wire::ReplicaInfo& other : links_.replicas())
     if (other.role == wire::ReplicaRole::kActive && other.epoch > epoch)
@@ -212,8 +219,8 @@ std::optional<Error> VoterProbes::reason_to_give_way(Epoch epoch,
   return std::nullopt;
 }
 
-// The standby may find its own voters full, and give the lead back. So this happens only once a
-// minute.
+// The new leader may find the disks of its own voters full, and give the lead back. So a writer
+// steps down for full disks at most once a minute.
 std::optional<Error> VoterProbes::reason_to_give_way_for_room(
     Epoch epoch, const std::vector<std::string>& full) {
   const auto since = std::exchange(others_have_room_since_, std::nullopt).value_or(clock_.now());

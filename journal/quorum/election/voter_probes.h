@@ -32,8 +32,8 @@ class NodeProbe;
 // `voters` is a bit mask, like wire::Reach::voters.
 bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
                        const Configuration& configuration);
-// Also true for a replica that does not report its reach, and for one that reaches only the voter
-// of a pair that could win the ballot.
+// True if a replica with this reach could commit; see could_commit_with(). Also true if the replica
+// has reported no reach.
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
                       const Configuration& configuration);
 // True if `time` is at least 100 times the usual round trip of `reach`, and 10 times the worst one.
@@ -51,8 +51,9 @@ class VoterProbes {
   // down for a better connected standby.
   void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
+  // Returns which voters answer the probes, and how soon a majority answers.
   wire::Reach reach() const;
-  // As ReplicaLinks::replicas().
+  // Returns the replicas that the nodes know, as ReplicaLinks::replicas() does.
   std::vector<wire::ReplicaInfo> replicas() const;
   // Null when the replica has no arbiter.
   const std::shared_ptr<Arbiter>& arbiter() const;
@@ -69,22 +70,26 @@ class VoterProbes {
   // acknowledged the frame. True: the writer's own links are the cause, so the writer must stop its
   // heartbeats and let a standby take over (R69).
   bool is_cut_off(const std::vector<std::string>& owing);
-  // The writer calls this regularly. `is_heard`: a majority answers its heartbeats. True: only its
-  // small packets arrive, so it must fall silent and let a standby try, even while it is idle
-  // (R69).
+  // The writer calls this regularly, also while it is idle. `is_heard` says whether a majority
+  // answers the writer's heartbeats. True: the network delivers only the writer's small packets, so
+  // the writer must pause its heartbeats and let a standby campaign (R69).
   bool must_let_standby_try(Epoch epoch, bool is_heard);
-  // The writer calls this regularly. On an error the writer must end its term and its leader lease
-  // in the same turn of the event loop, because the lease is then announced as released (R70).
-  // `usual_wait`: see CommitWatch.
+  // The writer calls this regularly. The result is an error if a newer epoch exists, or if a
+  // standby reaches the nodes far sooner. The writer must then end its term and its leader lease in
+  // the same turn of the event loop, because the nodes are told that the lease is released (R70).
+  // `usual_wait` is the usual time of a commit; see CommitWatch.
   std::optional<Error> reason_to_give_way(Epoch epoch, std::chrono::nanoseconds usual_wait);
-  // The same for a writer whose majority needs these full voters; none: it has room (R96).
+  // As reason_to_give_way(), for a writer that cannot commit because the voters at the addresses
+  // `full` have full disks. The result is an error if a standby reaches a majority without those
+  // voters (R96). `full` is empty while the writer can commit.
   std::optional<Error> reason_to_give_way_for_room(Epoch epoch,
                                                    const std::vector<std::string>& full);
+  // True if the writer of `epoch` has stepped down for a standby.
   bool gave_way(Epoch epoch) const { return gave_way_ == epoch; }
 
  private:
   struct Voter {
-    std::uint64_t bit;  // of wire::Reach::voters
+    std::uint64_t bit;  // this voter's bit in wire::Reach::voters
     const Member* member;
     NodeProbe* probe;
   };
@@ -96,17 +101,23 @@ class VoterProbes {
 
   const Clock& clock_;
   ElectionLinks& links_;
-  bool replaceable_ = false;
-  Epoch watched_;
-  std::chrono::nanoseconds quick_at_{0};  // when the probes were last quick in the term watched_
-  std::optional<Epoch> gave_way_;
+  bool replaceable_ = false;  // see set_replaceable()
+  Epoch watched_;             // the term of the last call of reason_to_give_way()
+  // The last time in the term watched_ at which a majority answered the probes quickly.
+  std::chrono::nanoseconds quick_at_{0};
+  std::optional<Epoch> gave_way_;  // see gave_way()
+  // Since when a standby has reached a majority of voters with free space, while this writer has
+  // not.
   std::optional<std::chrono::nanoseconds> others_have_room_since_;
+  // Before this time the writer does not step down for full disks again.
   std::chrono::nanoseconds keeps_lead_until_{0};
 
-  // Of must_let_standby_try().
-  Epoch probed_;
-  bool had_standby_ = false;
+  // The state of must_let_standby_try():
+  Epoch probed_;              // the term of the last call
+  bool had_standby_ = false;  // at the last report, a standby reached a majority
+  // The writer's heartbeats pause from this time on, if its probes still fail then.
   std::chrono::nanoseconds silent_from_{0};
+  // The end of that pause; 0: there was no pause.
   std::chrono::nanoseconds silent_until_{0};
 };
 

@@ -14,8 +14,8 @@ namespace varve {
 namespace {
 
 struct VotedJournal {
-  std::set<Uuid> voters;
-  std::set<std::string> members;  // that any of its copies names
+  std::set<Uuid> voters;          // that have shown this journal
+  std::set<std::string> members;  // the addresses that any copy of the journal names
 
   bool has_member(const JournalVote& host) const {
     return std::ranges::any_of(
@@ -49,9 +49,10 @@ Result<JournalChoice> choose_journal(std::span<const JournalVote> votes) {
   for (const auto& [namespace_id, journal] : journals)
     if (2 * journal.voters.size() > votes.size()) return JournalChoice{namespace_id, true};
 
-  // Without a majority the survivor of a pair must still serve, and so must the last member that an
-  // old address names. Such a node is told from a stranger by its members. A copy without members,
-  // as in an unfinished move, says nothing against itself.
+  // No journal has a majority. But the surviving node of a pair must still serve, and so must the
+  // last member that an outdated address names. So accept a journal whose members include a host of
+  // the address: a node of another cluster names other members. Also accept a copy that names no
+  // members, as in an unfinished move.
   std::erase_if(journals, [votes](const auto& one) {
     const VotedJournal& journal = one.second;
     return !journal.members.empty() &&
@@ -59,7 +60,8 @@ Result<JournalChoice> choose_journal(std::span<const JournalVote> votes) {
   });
   if (journals.size() != 1) return fail(no_clear_journal(votes));
   const auto& [namespace_id, journal] = *journals.begin();
-  // A host that is no member of that journal may still show a journal of its own.
+  // Wait for each host that is no member of the chosen journal, because that host may still show
+  // another journal.
   for (const JournalVote& vote : votes)
     if (vote.is_awaited && !journal.has_member(vote)) return fail(no_clear_journal(votes));
   return JournalChoice{namespace_id, false};

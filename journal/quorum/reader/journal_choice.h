@@ -16,7 +16,9 @@ struct JournalVote {
   std::string address;
   bool is_awaited = false;  // the host has neither answered nor failed yet
   Uuid namespace_id{};      // nil: the host has shown no journal
-  Uuid voter{};             // a copy's disk, or a replica; it has one vote under all of its names
+  // The id of the disk or the replica that has answered. A host with several names gets only one
+  // vote.
+  Uuid voter{};
   std::vector<std::string> members{};  // the nodes that the copy names; may be empty
 };
 
@@ -27,6 +29,8 @@ struct JournalChoice {
 };
 
 // `votes` has one entry for each host of the address.
+// Errors: kForeign: some hosts have shown a journal, but the answers do not prove which journal the
+// address means.
 // Errors: kForeign: hosts have shown journals, and none of these is sure enough to be the one.
 Result<JournalChoice> choose_journal(std::span<const JournalVote> votes);
 

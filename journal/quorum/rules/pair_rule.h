@@ -12,7 +12,8 @@
 
 namespace varve {
 
-// A decision that the arbiter has confirmed. It never changes.
+// The arbiter's decision of one ballot, which names the voter that may continue alone. A verdict
+// never changes.
 struct BallotVerdict {
   Uuid ballot;  // nil: there is no verdict
   Uuid winner;  // a disk
@@ -23,7 +24,7 @@ std::vector<Uuid> voting_disks(const Configuration& configuration);
 bool is_pair(const Configuration& configuration);
 bool has_ballot(const Configuration& configuration);
 bool may_win(const Configuration& configuration, Uuid disk);
-// The other voter. Precondition: is_pair().
+// Returns the voter whose disk is not `disk`. Precondition: is_pair().
 const Member& partner_of(const Configuration& pair, Uuid disk);
 
 // True if the verdict makes its winner alone a majority of this configuration.
@@ -34,7 +35,7 @@ Configuration counted(Configuration configuration, const BallotVerdict& verdict)
 
 // True if `disk` has won or could win, by what a replica last read at its arbiter. Only a hint.
 bool looks_winnable(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
-// True if `disk` can never win, by the same evidence.
+// True if `disk` can never win, by what a replica last read at its arbiter.
 bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
 
 // True if the record `to` may follow `from`: their ballots let each majority of `from` intersect

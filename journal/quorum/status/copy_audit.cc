@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/result.h"
 #include "base/signal.h"
 #include "base/tasks.h"
@@ -30,37 +31,41 @@ namespace {
 
 constexpr std::chrono::milliseconds kCopyAuditTimeout{700};
 constexpr std::chrono::milliseconds kCopyAuditPause{200};
-// A node that has just answered gets this long to read its newest segment.
+// The time that a node gets for the checks of a start, which read its newest segment.
 constexpr std::chrono::seconds kStartCheckTimeout{8};
 
 enum class CopyPresence : std::uint8_t {
-  kUnknown,
+  kUnknown,  // the node has given no useful answer
   kPresent,
   kAbsent,  // the node runs, and has started without a copy
-  kLost,
+  kLost,    // the copy's files are missing or corrupt
   kFailed,  // the node runs, and its copy takes no more writes
 };
 
+// Counts the answers of the voters.
 struct CopyCensus {
-  std::size_t pending = 0;
-  std::size_t present = 0;
-  std::size_t absent = 0;
+  std::size_t pending = 0;     // voters whose answer is still missing
+  std::size_t present = 0;     // voters with CopyPresence::kPresent
+  std::size_t absent = 0;      // voters with CopyPresence::kAbsent
   std::set<std::string> lost;  // addresses of the nodes without a copy, the absent ones too
-  Signal changed;
+  Signal changed;              // raised after each answer
 
   Task<void> count(std::string address, Task<CopyPresence> answer) {
     const CopyPresence copy = co_await std::move(answer);
     if (copy == CopyPresence::kPresent) ++present;
     if (copy == CopyPresence::kAbsent) ++absent;
     if (copy == CopyPresence::kAbsent || copy == CopyPresence::kLost) lost.insert(address);
+    CHECK(pending > 0, address);
     --pending;
     changed.raise();
   }
 
-  // `bearable`: the journal can do without this many copies. Empty: no loss is proved.
+  // Describes the loss of the journal, or returns an empty text if the answers prove no loss. The
+  // journal survives the loss of `bearable` copies.
   std::string finding(const std::string& journal, std::size_t bearable) const {
     const bool too_many_are_lost = lost.size() > bearable;
-    // A node that has started empty may only be a new disk, while the others are down.
+    // A node that has started without a copy proves no loss by itself: its disk may be new, while
+    // the other nodes are down.
     const bool none_is_known = present == 0 && lost.size() > absent;
     if (!too_many_are_lost && !none_is_known) return {};
     return fmt::format("the files of journal {} are missing or corrupt on {}{}", journal,
@@ -69,7 +74,8 @@ struct CopyCensus {
   }
 };
 
-// A writer of epoch 0 hears what would stop any writer, and changes nothing (R92).
+// Connects as a writer of epoch 0. The node refuses that writer and changes nothing, but its error
+// code tells the state of its copy (R92).
 Task<CopyPresence> ask_for_copy(Seams seams, JournalIdentity journal, std::string address) {
   wire::Open open = wire::Open::of(journal, wire::OpenAppend());
   const Result<OpenedConnection> answer =
@@ -106,7 +112,8 @@ std::vector<std::string> voters_to_ask(const Configuration& configuration) {
   return voters;
 }
 
-// What the voters that would start have of a state.
+// Asks each voter whether it could start again, and whether its log and its images lead to the txid
+// `applied`.
 class StartCensus {
  public:
   StartCensus(Seams seams, JournalIdentity journal, TxId applied)
@@ -117,12 +124,13 @@ class StartCensus {
     copies_.pending = voters.size();
     Tasks questions;
     for (const std::string& address : voters) questions.add(copies_.count(address, ask(address)));
-    // A node that hangs cannot take back what the others have proved.
+    // Stop waiting once enough voters have proved that a start works. A slow node cannot change
+    // that result.
     while (copies_.pending > 0 && !(copies_.present >= needed && has_state_ && has_image_))
       co_await copies_.changed.wait();
     const std::string finding = copies_.finding(journal_.name, voters.size() - needed);
     if (!finding.empty()) co_return fail(journal_lost(finding));
-    // A majority has stored each commit, so no majority can lack a commit.
+    // Each commit was stored by a majority. So data is lost if a majority lacks the applied txid.
     if (2 * behind_ > voters.size())
       co_return fail(journal_lost(
           fmt::format("most nodes of journal {} lack txid {}", journal_.name, applied_.value)));
@@ -134,7 +142,8 @@ class StartCensus {
  private:
   Task<CopyPresence> ask(std::string address) {
     const CopyPresence presence = co_await ask_for_copy(seams_, journal_, address);
-    // The leader's last record may have met the loss, and has then stopped the copy.
+    // Check a failed copy too. The leader's last append may have failed because the files were
+    // lost, and the node has then stopped the copy.
     if (presence != CopyPresence::kPresent && presence != CopyPresence::kFailed) co_return presence;
     const Result<void> starts =
         co_await ask_about_start(seams_, address, journal_, kStartCheckTimeout);
@@ -162,10 +171,10 @@ class StartCensus {
   const JournalIdentity journal_;
   const TxId applied_;
   CopyCensus copies_;
-  std::size_t behind_ = 0;
-  bool has_state_ = false;  // a log reaches `applied_`
-  bool has_image_ = false;  // the node of such a log has an image for the log's start
-  TxId log_start_;
+  std::size_t behind_ = 0;  // voters whose log ends below applied_
+  bool has_state_ = false;  // some voter's log reaches applied_
+  bool has_image_ = false;  // such a voter also has an image for the start of its log
+  TxId log_start_;          // the highest start of the logs that reach applied_
 };
 
 }  // namespace
@@ -178,13 +187,14 @@ Task<Result<void>> audit_copies(Seams seams, JournalIdentity journal, std::strin
   co_return co_await confirm_loss(seams.clock, kCopyAuditPause, search);
 }
 
-// Each node confirms its own finding. A second round could miss the nodes that stop meanwhile.
+// Unlike audit_copies(), this function asks only once. Each node checks its own finding twice, and
+// a second round could miss the nodes that stop meanwhile.
 Task<Result<TxId>> check_start_of_copies(Seams seams, JournalIdentity journal,
                                          std::string configuration, TxId applied) {
   CO_ASSIGN_OR_RETURN(const Configuration decoded, decode_configuration(as_bytes(configuration)));
   const std::vector<std::string> voters = voters_to_ask(decoded);
   if (voters.empty()) co_return TxId();
-  // The arbiter lets one voter of a pair go on alone.
+  // One voter of a pair is enough, because the arbiter lets that voter continue alone.
   const std::size_t needed = has_ballot(decoded) ? 1 : (voters.size() / 2) + 1;
   StartCensus census(seams, std::move(journal), applied);
   co_return co_await census.run(voters, needed);

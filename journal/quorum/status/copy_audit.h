@@ -1,5 +1,6 @@
-// Asks the nodes whether they still have their copies of a journal (protocol R124). A running node
-// whose files are deleted still shows its copy's state, so an open of the journal does not tell.
+// Asks the nodes whether they still have their copies of a journal (protocol R124). Opening the
+// journal cannot find that out, because a running node still reports its copy's state from memory
+// after its files were deleted.
 //
 // Threads: the event loop's.
 #pragma once
@@ -12,13 +13,14 @@
 
 namespace varve {
 
-// Asks the voters of `configuration`, which is encoded. Fails with journal_lost() if most of them
-// have lost their copies, or if all that answer have. Silent nodes prove nothing, so there is no
-// other error.
+// Asks the voters of the encoded `configuration`. Fails with journal_lost() if most voters have
+// lost their copies, or if each voter that answers has lost its copy. A silent node proves nothing,
+// so it causes no error.
 Task<Result<void>> audit_copies(Seams seams, JournalIdentity journal, std::string configuration);
 
-// OpenedJournal::check_start for a state at `applied`. Each voter makes the check of its own start
-// (protocol R141). kIo: no voter that answers has the state's last frame.
+// Implements OpenedJournal::check_start: checks that a replica could start again from the nodes,
+// and reach the txid `applied`. Each voter runs the checks of its own start (protocol R141).
+// Errors: kIo: no voter that answers has the frame of `applied`.
 Task<Result<TxId>> check_start_of_copies(Seams seams, JournalIdentity journal,
                                          std::string configuration, TxId applied);
 

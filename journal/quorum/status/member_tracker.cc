@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/check.h"
 #include "journal/quorum/status/replica_watch.h"
 
 namespace varve {
@@ -50,6 +51,7 @@ JournalUrl MemberTracker::url() const {
 
 // Asks the nodes in turn, because a node that is cut off from the writer never learns of a change.
 Task<void> MemberTracker::ask_for_ever() {
+  CHECK(asks_);
   if (given_.namespace_id.is_nil()) {
     ReplicaWatch watch(seams_, given_, WatchFor::kLeader);
     while (given_.namespace_id.is_nil()) {
@@ -75,7 +77,8 @@ Task<bool> MemberTracker::ask(std::string address) {
   kj::Own<NodeConnection>& connection = connections_[address];
   const Result<wire::CopyState> state =
       co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberTimeout);
-  // The first question names no journal, because the lineage is not known yet.
+  // The first question cannot name the namespace, because the lineage is not known yet. So a node
+  // of another journal may answer.
   if (state && state->namespace_id != given_.namespace_id) {
     connection = nullptr;
     co_return false;

@@ -35,9 +35,10 @@ class MemberTracker {
   ~MemberTracker() noexcept(false) {}
   KJ_DISALLOW_COPY(MemberTracker);
 
-  // The journal has this namespace. Only the first choice counts, the caller's or the tracker's.
+  // Binds the tracker to the journal with this namespace. The call is ignored if the tracker
+  // already has a namespace.
   void keep_to(Uuid namespace_id);
-  // Begins to ask the nodes, unless it does so already.
+  // Begins to ask the nodes, unless the tracker already asks them.
   void track();
   // Takes the members from another source, and stops asking the nodes.
   // Precondition: `members` is not empty.
@@ -51,18 +52,19 @@ class MemberTracker {
 
  private:
   Task<void> ask_for_ever();
-  // False: that node gave no answer about this journal.
+  // Asks one node for its members. Returns false if that node gave no answer about this journal.
   Task<bool> ask(std::string address);
 
   Seams seams_;
-  JournalUrl given_;
-  JournalIdentity journal_;
-  const OnChange on_change_;
-  NewestMembers newest_;
-  std::vector<std::string> members_;  // empty: no node has answered yet
-  std::set<std::string> named_;       // all addresses that any configuration has named
-  TxId committed_;
-  bool asks_ = false;
+  JournalUrl given_;          // the caller's address, with the namespace once that is known
+  JournalIdentity journal_;   // the journal that each question names
+  const OnChange on_change_;  // may be empty
+  NewestMembers newest_;      // the newest configuration that any node has reported
+  // The addresses of the members; empty before an answer.
+  std::vector<std::string> members_;
+  std::set<std::string> named_;  // all addresses that any configuration has named
+  TxId committed_;               // see committed()
+  bool asks_ = false;            // ask_for_ever() runs
   std::map<std::string, kj::Own<NodeConnection>> connections_;  // by address; null after a failure
   Tasks tasks_;                                                 // destroyed first
 };

@@ -10,13 +10,14 @@
 #include "journal/quorum/reader/journal_choice.h"
 #include "journal/quorum/rules/commit_rule.h"
 #include "journal/quorum/rules/log_choice.h"
+#include "journal/quorum/status/node_problems.h"
 #include "journal/wire/newest_members.h"
 
 namespace varve {
 namespace {
 
-// A node that was asked under another address than the one that the configuration names is shown
-// once.
+// True if `findings` already lists this node's disk. A node can answer under two addresses, and
+// must appear only once.
 bool is_shown(const QuorumFindings& findings, const NodeFinding& finding) {
   return finding.state && std::ranges::any_of(findings.nodes, [&](const NodeFinding& n) {
            return n.state && n.state->disk == finding.state->disk;
@@ -97,8 +98,9 @@ void choose_namespace(QuorumFindings& findings, const std::vector<NodeFinding>& 
   findings.is_certain = choice && choice->has_majority;
 }
 
-// A stranger whose members have our hosts' names cannot pass this test, because most of these names
-// lead to our nodes.
+// True if a majority of the configuration's voters have answered with their own disks. A journal of
+// another cluster cannot pass this test even if its members have the names of our hosts, because
+// most of those names lead to our nodes.
 bool most_voters_answer(const QuorumFindings& findings) {
   const auto answers = [&findings](const Member& member) {
     return member.role != MemberRole::kLearner &&
@@ -110,10 +112,11 @@ bool most_voters_answer(const QuorumFindings& findings) {
                                 majority_of(findings.configuration));
 }
 
-// Finds the best log of the journal that is meant.
+// Finds the best log, the commit position and the newest configuration among the copies of the
+// chosen namespace.
 void judge_logs(QuorumFindings& findings, std::vector<NodeFinding>& asked) {
   const Uuid namespace_id = findings.namespace_id;
-  std::uint64_t lineage = 0;  // the newest: an operator has given up the older ones
+  std::uint64_t lineage = 0;  // only the newest lineage counts
   for (const NodeFinding& finding : asked)
     if (finding.state && finding.state->namespace_id == namespace_id)
       lineage = std::max(lineage, finding.state->lineage);
@@ -177,9 +180,10 @@ Error QuorumFindings::why_no_copy() const {
   if (ambiguity) return *ambiguity;
   if (std::ranges::all_of(nodes, &NodeFinding::has_none))
     return {ErrorCode::kNotFound, "no node has a journal " + journal};
-  std::string text = fmt::format("no node shows a copy of journal {}", journal);
-  for (const NodeFinding& node : nodes) text += fmt::format("; {}: {}", node.address, node.problem);
-  return {ErrorCode::kIo, std::move(text)};
+  NodeProblems problems;
+  for (const NodeFinding& node : nodes) problems.add(node.address, node.problem);
+  return {ErrorCode::kIo,
+          fmt::format("no node shows a copy of journal {}; {}", journal, problems.text())};
 }
 
 std::vector<std::string> QuorumFindings::addresses() const {

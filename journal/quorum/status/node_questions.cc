@@ -9,16 +9,16 @@ namespace varve {
 
 Task<Result<kj::Own<NodeConnection>>> connect_to_node(Seams seams, std::string journal,
                                                       NodeFinding& node,
-                                                      std::chrono::nanoseconds patience) {
+                                                      std::chrono::nanoseconds timeout) {
   wire::Open open;
   open.journal = std::move(journal);
   CO_ASSIGN_OR_RETURN(OpenedConnection opened,
-                      co_await open_or_be_refused(seams, node.address, std::move(open), patience));
+                      co_await open_or_be_refused(seams, node.address, std::move(open), timeout));
   node.answers = true;
   if (const auto* refused = std::get_if<wire::Refusal>(&opened.opened))
     co_return fail(refused->error().within(node.address));
   node.has_none = !std::holds_alternative<wire::CopyState>(opened.opened);
-  co_return kj::heap<NodeConnection>(seams, kj::mv(opened), patience);
+  co_return kj::heap<NodeConnection>(seams, kj::mv(opened), timeout);
 }
 
 Task<Result<void>> ask_for_segments(NodeConnection& connection, NodeFinding& node) {

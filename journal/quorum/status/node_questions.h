@@ -1,4 +1,4 @@
-// The questions that fill a NodeFinding.
+// The requests to one node whose answers fill a NodeFinding.
 //
 // Threads: the event loop's.
 // Errors:  those of NodeConnection. The caller notes them in the finding.
@@ -14,15 +14,15 @@
 
 namespace varve {
 
-// Fills `answers` and `has_none`.
+// Connects to the node, and sets `node.answers` and `node.has_none`.
 Task<Result<kj::Own<NodeConnection>>> connect_to_node(Seams seams, std::string journal,
                                                       NodeFinding& node,
-                                                      std::chrono::nanoseconds patience);
+                                                      std::chrono::nanoseconds timeout);
 
-// In the next two, a refusal is no error, because the node's copy may still be of use.
-// Fills `segments`. The node may have to read its disk for that.
+// Sets `node.segments`. The node may have to read its disk for the answer. A refusal is no error,
+// because the node's copy may still be of use.
 Task<Result<void>> ask_for_segments(NodeConnection& connection, NodeFinding& node);
-// Fills `details` and their times.
+// Sets `node.details` and the two times around that answer. A refusal is no error here either.
 Task<Result<void>> ask_for_details(Clock& clock, NodeConnection& connection, NodeFinding& node);
 
 }  // namespace varve

@@ -12,6 +12,7 @@
 
 namespace varve {
 
+// What one replica has last read at its arbiter.
 struct ArbiterUser {
   std::string name;  // of a replica that is eligible to lead
   wire::ArbiterView view;
@@ -19,19 +20,20 @@ struct ArbiterUser {
 
 // A copy whose own log names it as the voter that continues alone.
 struct LoneCopy {
-  Member member;
-  TxId since;
-  TxId committed;
+  Member member;   // the voter that continues alone
+  TxId since;      // the txid from which that voter has run alone
+  TxId committed;  // the highest committed txid in that voter's log
 };
 
-// nullopt: the copy has a hole, or its log does not name it as the voter that continues alone.
+// Returns nullopt if the copy has a hole, or if the copy's log does not name the copy as the voter
+// that continues alone.
 std::optional<LoneCopy> as_lone_copy(const wire::CopyState& copy);
 
 struct Redundancy {
-  Configuration configuration;
-  std::vector<Uuid> sound;  // the disks of members that answer, and are certain of their logs
-  // If this is empty, a ballot in the configuration counts as open, because only replicas report on
-  // the arbiter.
+  Configuration configuration;  // the journal's newest configuration
+  std::vector<Uuid> sound;      // the disks of members that answer, and are certain of their logs
+  // The replicas that could lead. Only replicas report on the arbiter, so without a replica a
+  // ballot in the configuration counts as undecided.
   std::vector<ArbiterUser> replicas;
   std::vector<LoneCopy> alone{};  // the answering members whose logs say that they run alone
 
@@ -56,7 +58,7 @@ struct Redundancy {
   std::optional<std::string> split_brain() const;
 };
 
-// "none", "away", "idle", "open", "missing" or "decided".
+// Returns the name of the state in JSON: "none", "away", "idle", "open", "missing" or "decided".
 const char* word_for(wire::ArbiterState state);
 
 // True if the replica with this view has found the configuration's ballot still undecided.

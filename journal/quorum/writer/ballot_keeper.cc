@@ -36,9 +36,10 @@ Task<void> BallotKeeper::run() {
   while (!log_.over()) {
     const std::chrono::nanoseconds before = std::exchange(looked, seams_.clock.now());
     look(std::min(looked - before, kKeeperStep));
-    kj::Promise<void> news = wake_.wait().exclusiveJoin(at_tick_within(seams_.clock, kKeeperStep));
-    if (arbiter_ != nullptr) news = news.exclusiveJoin(arbiter_->when_changed());
-    co_await kj::mv(news);
+    kj::Promise<void> changed =
+        wake_.wait().exclusiveJoin(at_tick_within(seams_.clock, kKeeperStep));
+    if (arbiter_ != nullptr) changed = changed.exclusiveJoin(arbiter_->when_changed());
+    co_await kj::mv(changed);
   }
 }
 
@@ -69,7 +70,7 @@ void BallotKeeper::Lag::note(std::chrono::nanoseconds step, std::uint64_t own,
 bool BallotKeeper::is_away(const MemberReplication& voter, const VoterLags& lags) const {
   const std::chrono::nanoseconds lease = lease_of(members_.configuration());
   return voter.lost() || voter.unreachable() || lags.frames.time >= kVoterLagMax ||
-         lags.signs.time >= std::clamp(lease / 2, kHold, kVoterLagMax);
+         lags.heartbeats.time >= std::clamp(lease / 2, kHold, kVoterLagMax);
 }
 
 void BallotKeeper::look_at_voters(std::chrono::nanoseconds step) {
@@ -83,8 +84,8 @@ void BallotKeeper::look_at_voters(std::chrono::nanoseconds step) {
   for (std::size_t i = 0; i < 2; ++i) {
     const MemberReplication& own = *voters[i];
     const MemberReplication& other = *voters[1 - i];
-    lags_[i].signs.note(step, static_cast<std::uint64_t>(own.heard().count()),
-                        static_cast<std::uint64_t>(other.heard().count()));
+    lags_[i].heartbeats.note(step, static_cast<std::uint64_t>(own.heard().count()),
+                             static_cast<std::uint64_t>(other.heard().count()));
     lags_[i].frames.note(step, own.acknowledged().txid.value, other.acknowledged().txid.value);
     if (own.is_receiving()) lags_[i].frames.time = {};
     away[i] = is_away(own, lags_[i]);
@@ -116,6 +117,7 @@ bool BallotKeeper::could_go_alone(TxId txid) const {
 // --- Framing the records that obey a verdict and renew the ballot (R64) ---
 
 Task<void> BallotKeeper::tend() {
+  CHECK(tending_);
   const bool framed = co_await frame_next_record();
   tending_ = false;
   if (framed) wake();
@@ -123,7 +125,7 @@ Task<void> BallotKeeper::tend() {
 
 Task<bool> BallotKeeper::frame_next_record() {
   const Configuration now = members_.configuration();
-  // The log of a journal that moves must end with the record of the move.
+  // Frame nothing after the record of a move, because that record must be the last in the log.
   if (gone_to(now)) co_return false;
   if (members_.has_verdict()) {
     CHECK(members_.verdict().ballot == now.ballot, now.txid.value);
@@ -131,8 +133,8 @@ Task<bool> BallotKeeper::frame_next_record() {
   }
   if (arbiter_ == nullptr) co_return co_await changes_.drop_ballot();
   if (has_ballot(now) && !now.only.is_nil()) co_return co_await changes_.let_both_win();
-  // Keep old ballots while one copy runs alone: the verdict tells the other copy which node it is
-  // waiting for.
+  // Keep the old ballots while one voter runs alone. When the other node returns, the old verdict
+  // tells that node which partner it must wait for.
   if (voting_disks(now).size() > 1) arbiter_->remove_spent(log_.epoch(), now.txid);
   const wire::ArbiterView view = arbiter_->view();
   if (view.ballot != now.ballot || !is_pair(now)) co_return false;

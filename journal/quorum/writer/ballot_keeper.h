@@ -5,7 +5,8 @@
 // members and replicas can read it (R66).
 //
 // Threads: the event loop's.
-// Times:   count only while this process runs, so a suspended writer takes no voter for away.
+// Times:   a lag counts only the time in which this process runs. So a writer that was suspended
+//          does not conclude that a voter is unreachable.
 #pragma once
 
 #include <array>
@@ -34,8 +35,8 @@ class BallotKeeper {
       : seams_(seams), members_(members), changes_(changes), log_(log), arbiter_(arbiter) {}
   ~BallotKeeper() noexcept(false);
 
-  // Call when `members` has its first configuration. If there is then neither an arbiter nor a
-  // ballot, the keeper stays idle for good.
+  // Call when `members` has its first configuration. If the writer then has no arbiter and the
+  // configuration has no ballot, the keeper never does anything.
   void start();
   // Call when a member has become unreachable, or a configuration record is committed.
   void wake() { wake_.raise(); }
@@ -48,13 +49,13 @@ class BallotKeeper {
  private:
   // Measures how long one voter has stayed below `mark`, a point that the other voter had reached.
   struct Lag {
-    std::uint64_t mark = 0;
-    std::chrono::nanoseconds time{0};
+    std::uint64_t mark = 0;            // a txid, or the time of a heartbeat
+    std::chrono::nanoseconds time{0};  // how long the voter has stayed below `mark`
     void note(std::chrono::nanoseconds step, std::uint64_t own, std::uint64_t other);
   };
   struct VoterLags {
-    Lag signs;
-    Lag frames;
+    Lag heartbeats;  // in answering heartbeats
+    Lag frames;      // in acknowledging frames
   };
 
   Task<void> run();
@@ -68,12 +69,12 @@ class BallotKeeper {
   QuorumMembers& members_;
   ConfigurationChanges& changes_;
   ConfigurationLog& log_;
-  Arbiter* const arbiter_;
+  Arbiter* const arbiter_;         // null if the writer has no arbiter
   Uuid watched_;                   // the ballot under which lags_ were measured
   std::array<VoterLags, 2> lags_;  // in the order of the configuration
-  bool tending_ = false;
-  Signal wake_;
-  Tasks tasks_;  // destroyed first
+  bool tending_ = false;           // tend() runs; at most one such task runs at a time
+  Signal wake_;                    // ends the pause between two comparisons
+  Tasks tasks_;                    // destroyed first
 };
 
 }  // namespace varve
