@@ -7,19 +7,6 @@ option(VARVE_STORE_HTTP "Build the back ends for s3:// and hdfs://, if libcurl i
 
 add_custom_target(varve_store_back_ends)
 
-# For what goes into a jar. A JVM may have loaded the system's C++ runtime, which Cap'n Proto needs
-# too, and a process can have only one. So the target takes that runtime, and holds only the newer
-# functions itself. The oldest runtime beside Cap'n Proto is the system's.
-file(GLOB VARVE_SYSTEM_RUNTIME ${varve_capnp_capnp_LIBDIR}/libstdc++.so.6.0.*[0-9])
-list(SORT VARVE_SYSTEM_RUNTIME COMPARE NATURAL)
-function(varve_take_system_runtime target)
-  if(VARVE_SYSTEM_RUNTIME AND NOT VARVE_PORTABLE AND NOT VARVE_SANITIZE)
-    list(GET VARVE_SYSTEM_RUNTIME 0 runtime)
-    target_link_options(${target} PRIVATE
-      LINKER:--push-state,--no-as-needed,${runtime},--pop-state -static-libstdc++)
-  endif()
-endfunction()
-
 function(varve_back_end name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINKS" ${ARGN})
   set(target varve_store_${name})

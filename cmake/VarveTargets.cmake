@@ -160,6 +160,20 @@ function(varve_schema folder)
   endif()
 endfunction()
 
+# varve_take_system_runtime(TARGET): for a target that goes into a jar.
+# A JVM may have loaded the system's C++ runtime, which Cap'n Proto needs
+# too, and a process can have only one. So the target takes that runtime, and holds only the newer
+# functions itself. The oldest runtime beside Cap'n Proto is the system's.
+file(GLOB VARVE_SYSTEM_RUNTIME ${varve_capnp_capnp_LIBDIR}/libstdc++.so.6.0.*[0-9])
+list(SORT VARVE_SYSTEM_RUNTIME COMPARE NATURAL)
+function(varve_take_system_runtime target)
+  if(VARVE_SYSTEM_RUNTIME AND NOT VARVE_PORTABLE AND NOT VARVE_SANITIZE)
+    list(GET VARVE_SYSTEM_RUNTIME 0 runtime)
+    target_link_options(${target} PRIVATE
+      LINKER:--push-state,--no-as-needed,${runtime},--pop-state -static-libstdc++)
+  endif()
+endfunction()
+
 # varve_less_optimized(FOLDER...): their targets get -O1 in a release, which compiles in two thirds
 # of the time.
 function(varve_less_optimized)
