@@ -31,8 +31,8 @@ std::uint32_t connections_that_fit(std::uint32_t wanted, DescriptorShare share,
   const rlim_t room = eighths * eighth_of_descriptors((wanted + eighths - 1) / eighths);
   const auto fit = static_cast<std::uint32_t>(std::clamp<rlim_t>(room, kAlways, wanted));
   if (fit < wanted && log)
-    log(LogLevel::kInfo, fmt::format("connections_max is {}, and the limit of open files leaves "
-                                     "room for {}; `ulimit -Hn` shows that limit",
+    log(LogLevel::kInfo, fmt::format("the limit of open files (`ulimit -Hn`) lowers "
+                                     "connections_max from {} to {}",
                                      wanted, fit));
   return fit;
 }

@@ -415,9 +415,11 @@ void TlsNetwork::refuse(const kj::Exception& reason, const std::string& address)
     return;
   }
   log_(LogLevel::kWarning,
-       fmt::format("a connection was refused: {} ({} more since the last such line){}",
-                   printable(cause_of(reason), 1000), unlogged_,
-                   address.empty() ? "" : "; it came from " + address));
+       fmt::format(
+           "a connection was refused in the TLS handshake: {}{}{}",
+           printable(cause_of(reason), 1000),
+           unlogged_ == 0 ? "" : fmt::format(" ({} more since the last such line)", unlogged_),
+           address.empty() ? "" : "; it came from " + address));
   logged_at_ = now;
   unlogged_ = 0;
 }

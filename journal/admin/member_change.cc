@@ -8,6 +8,7 @@
 #include "base/host_port.h"
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
+#include "journal/quorum/status/node_problems.h"
 #include "journal/wire/node_connection.h"
 
 namespace varve {
@@ -55,9 +56,11 @@ Task<Result<void>> MemberChange::look() {
   findings_ = co_await survey_quorum(seams_, url_, options_.node_patience);
   if (findings_.ambiguity) co_return fail(*findings_.ambiguity);
   if (findings_.best() == nullptr) {
-    std::string text = fmt::format("journal {}: no node that was named holds a copy:", url_.name);
-    for (const NodeFinding& node : findings_.nodes) text += fmt::format(" {};", node.problem);
-    co_return fail(ErrorCode::kNotFound, std::move(text));
+    NodeProblems problems;
+    for (const NodeFinding& node : findings_.nodes) problems.add(node.address, node.problem);
+    co_return fail(ErrorCode::kNotFound,
+                   fmt::format("journal {}: no node that was named holds a copy: {}", url_.name,
+                               problems.text()));
   }
   std::vector<std::string> known = findings_.addresses();
   url_.hosts = std::move(known);
@@ -287,7 +290,7 @@ Task<Result<void>> MemberChange::wait_for_member(std::string address, std::strin
       co_return fail(ErrorCode::kNotFound,
                      fmt::format("{} has lost its copy: run the same command again", address));
     if (finding != nullptr && finding->state && finding->state->disk != member->disk)
-      co_return fail(ErrorCode::kRefused, fmt::format("{}: {}", address, finding->problem));
+      co_return fail(ErrorCode::kRefused, with_address(address, finding->problem));
     if (finding != nullptr && finding->state) {
       if (finding->state->committed.txid >= caught_up) co_return ok();
       const TxId now_at = finding->state->end().txid;

@@ -14,6 +14,7 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/quorum/rules/commit_rule.h"
 #include "journal/quorum/rules/log_choice.h"
+#include "journal/quorum/status/node_problems.h"
 #include "journal/view/read_only_files.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_client.h"
@@ -236,7 +237,7 @@ Result<RemoteLog> place_from(Seams seams, const QuorumFindings& findings,
   ASSIGN_OR_RETURN(RemoteLog place, log_of_copies(seams, findings, address));
   if (place.copies.size() <= place.missing.size())
     seams.log(LogLevel::kWarning,
-              fmt::format("only {} of {} nodes give a copy; the journal may continue after txid {}",
+              fmt::format("only {} of {} nodes can be read; the journal may continue after txid {}",
                           place.copies.size(), place.copies.size() + place.missing.size(),
                           place.committed().txid.value));
   return place;
@@ -275,10 +276,12 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
     if (node.state && node.state->lineage >= place.journal.lineage)
       place.journal = {findings.journal, node.state->namespace_id, node.state->lineage};
   }
+  NodeProblems problems;
   for (const NodeFinding& node : findings.nodes) {
     if (!node.state || node.state->removed) {
       if (!node.member && !findings.configuration.members.empty()) continue;  // a former member
-      place.missing.push_back(fmt::format("{}: {}", node.address, node.problem));
+      place.missing.push_back(with_address(node.address, node.problem));
+      problems.add(node.address, node.problem);
     } else if (node.state->lineage != place.journal.lineage) {
       place.missing.push_back(node.address + ": its copy is of an older lineage");
     } else {
@@ -287,8 +290,8 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
     }
   }
   if (place.copies.empty())
-    return fail(ErrorCode::kIo, fmt::format("no node of {} gives a copy: {}", address,
-                                            fmt::join(place.missing, "; ")));
+    return fail(ErrorCode::kIo,
+                fmt::format("no node of {} can be read: {}", address, problems.text()));
   place.read = [seams](RemoteLog copies, TxId first) -> kj::Own<FrameReader> {
     return kj::heap<QuorumFrames>(seams, std::move(copies), first);
   };

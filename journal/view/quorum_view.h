@@ -24,7 +24,7 @@ struct QuorumTail {
 // nullopt: the nodes that are certain of their logs are no majority.
 std::optional<QuorumTail> tail_of(const QuorumFindings& findings);
 
-// The frames that these nodes know to be committed. Errors: kIo: no node gives a copy.
+// The frames that these nodes know to be committed. Errors: kIo: no node can be read.
 Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
                                 const std::string& address);
 
@@ -34,7 +34,7 @@ Result<RemoteLog> log_of_copies(Seams seams, const QuorumFindings& findings,
 // process dies.
 //
 // Logs a warning when no majority answers, and when the log has a tail that no leader confirms.
-// Errors: kIo: no node gives a copy.
+// Errors: kIo: no node can be read.
 Task<Result<FoundLog>> view_quorum(Seams seams, JournalUrl url);
 // Opens an image of any directory. From nodes it downloads only the ends (kImageEndBytes), and the
 // file has zeros between them.

@@ -80,7 +80,8 @@ WorkFinding judge_kind(WorkKind kind, const Reporters& there, const Reporters& g
     return {kind, WorkVerdict::kAtRisk, *why};
   if (!work) return untold_by(*leader, kind);
   if (work->state == WorkState::kReady)
-    return {kind, WorkVerdict::kReady, fmt::format("no attempt of {} has ended yet", name)};
+    return {kind, WorkVerdict::kReady,
+            fmt::format("none was due at {} yet, or the first one still runs", name)};
   return {kind, WorkVerdict::kOk, fmt::format("the last attempt of {} has succeeded", name)};
 }
 

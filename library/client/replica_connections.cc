@@ -277,7 +277,7 @@ void ReplicaConnections::set_refusal(Error why) {
 Error ReplicaConnections::why_none_serves(Purpose purpose) const {
   if (lines_.empty() && refusal_ && seams_.clock.now() < refused_until_) return *refusal_;
   if (lines_.empty())
-    return {ErrorCode::kBusy, "no replica is known that listens (ReplicaOptions::listen)"};
+    return {ErrorCode::kBusy, "no replica with a port for clients (replica.listen) was found"};
   std::string text = purpose == Purpose::kSubmit ? "no leader is reached" : "no replica answers";
   if (journal_.is_nil() && ambiguity_) return ambiguity_->with_code(ErrorCode::kBusy).within(text);
   std::string reasons;

@@ -261,7 +261,8 @@ std::string Submitter::what_is_wrong() const {
 // same identity, and they fail with `why` instead of kOutcomeUnknown (U13).
 void Submitter::give_up(const Error& why, bool first_is_refused) {
   const Error unsent = first_is_refused ? why : why.within("not sent");
-  const Error unknown(ErrorCode::kOutcomeUnknown, "sent, and given up: " + why.text());
+  const Error unknown(ErrorCode::kOutcomeUnknown,
+                      "the transaction was sent, and its outcome is unknown: " + why.text());
   std::vector<UserCompletion> completions;
   std::vector<Error> errors;
   std::uint64_t bytes = 0;

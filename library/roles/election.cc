@@ -267,7 +267,8 @@ void Election::look_for_refusal() {
     seams_.log(LogLevel::kWarning, fmt::format("election: {} is ineligible to lead: {}",
                                                options_.name, refused->text()));
   else
-    seams_.log(LogLevel::kInfo, fmt::format("election: {} is refused no more", options_.name));
+    seams_.log(LogLevel::kInfo,
+               fmt::format("election: {} may be a candidate again", options_.name));
 }
 
 // Protocol R94, R163 and R175. The heir's certificate ends later than this one, its port is
@@ -420,6 +421,10 @@ Task<void> Election::run() {
   }
 }
 
+std::string lost_election_line(const std::string& name, const Error& why) {
+  return fmt::format("election: {} stays a standby: {}", name, why.text());
+}
+
 Task<void> Election::stand() {
   CHECK(!core_.reign() && !core_.unfit() && !core_.teller().is_stopping(), options_.name);
   const auto leading = [this] { return active().value_or(wire::ReplicaInfo()).epoch; };
@@ -432,7 +437,7 @@ Task<void> Election::stand() {
   const bool has_lost = !needs_operator && leading() > before;
   if (!has_lost && std::exchange(said_, reign.error().text()) != reign.error().text())
     seams_.log(needs_operator ? LogLevel::kError : LogLevel::kInfo,
-               fmt::format("election: {}", said_));
+               lost_election_line(options_.name, reign.error()));
   is_turned_away_ = !has_lost && reign.error().code() == ErrorCode::kRefused;
   // Two that stood at the same moment must not do so again.
   const nanoseconds spread = retry_ + links_->round_trip();
@@ -448,7 +453,7 @@ Task<void> Election::lead_again(nanoseconds pause) {
     const Result<Epoch> term = co_await core_.lead(false);
     if (term) co_return;
     if (std::exchange(said_, term.error().text()) != term.error().text())
-      seams_.log(LogLevel::kWarning, said_);
+      seams_.log(LogLevel::kWarning, "this replica cannot lead yet: " + said_);
   }
 }
 

@@ -166,4 +166,7 @@ class Election final : private ElectionCallbacks {
   Tasks tasks_;  // destroyed first
 };
 
+// What the replica `name` logs when it was a candidate and has not become the leader.
+std::string lost_election_line(const std::string& name, const Error& why);
+
 }  // namespace varve

@@ -103,7 +103,8 @@ Task<Result<void>> Leader::recover() {
   const auto candidacy = owner_.on_claim(claim);
   const ReportedCommits reported(owner_.others());
   auto writer = co_await claim_whole_log(*journal_, state_, std::move(claim), reported);
-  if (!writer) co_return fail(writer.error().within("becoming the writer"));
+  if (!writer && config_.is_engine) co_return fail(writer.error().within("becoming the writer"));
+  if (!writer) co_return fail(writer.error());  // a replica's caller says that it tried to lead
   writer_ = kj::mv(*writer);
   over_ = writer_->when_over()
               .then([this](Error&& error) {

@@ -223,7 +223,7 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
   while (true) {
     Turns::Turn turn = co_await roles_.take();
     if (leader_.get() != nullptr && !leader_->failure()) co_return leader_->epoch();
-    if (auto why = unfit()) co_return fail(why->within("becoming the active replica"));
+    if (auto why = unfit()) co_return fail(*why);
     CHECK(!config_.is_engine || leader_.get() == nullptr, "an Engine has one term");
     if (leader_.get() != nullptr) {
       reign_ = nullptr;
@@ -234,7 +234,7 @@ Task<Result<Epoch>> ReplicaCore::lead(bool force, Caller caller) {
     if (!teller_.is_stopping()) co_return co_await begin_reign(force);
     turn.end();  // the user may need it to stop
     const Result<void> stopped = co_await teller_.wait_until_stopped(caller);
-    if (!stopped) co_return fail(stopped.error().within("becoming the active replica"));
+    if (!stopped) co_return fail(stopped.error());
   }
 }
 
@@ -262,7 +262,7 @@ Task<Result<Epoch>> ReplicaCore::begin_reign(bool force) {
     if (!has_other_candidate && !closed_) co_await rescue_->audit_nodes();
     co_await rescue_->save();
     follow();
-    co_return fail(stood.error().within("becoming the active replica"));
+    co_return fail(stood.error());
   }
   co_return leader_->epoch();
 }

@@ -462,8 +462,8 @@ Task<Result<void>> StateRecovery::record_skip(JournalWriter& writer, bool is_aut
       LogLevel::kError,
       fmt::format(
           "transaction {} IS SKIPPED from now on, by every replica, as skip_transaction asks: its "
-          "submitter "
-          "may have been told that it is durable; apply() threw: {}; transaction {} is the record",
+          "submitter may have been told that it is durable; apply() threw: {}; the log records the "
+          "skip at txid {}",
           skip.txid.value, skip.reason, record->header().first_txid));
   co_return ok();
 }

@@ -4,6 +4,7 @@ varve_test(journal
     admin/journal_transfer_test.cc
     admin/member_change_test.cc
     admin/quorum_survey_test.cc
+    quorum/node_problems_test.cc
     quorum/replica_findings_test.cc
     admin/shared_move_test.cc
     framer_test.cc

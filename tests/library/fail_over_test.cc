@@ -206,7 +206,8 @@ TEST_F(FailOverTest, its_standby_function_may_transfer_the_reign_to_itself) {
     if (why.code() != ErrorCode::kNotActive) return;
     Result<void> leads = replica_->transfer_to("rm");
     // Without force it stands only when the nodes no longer hear its old reign.
-    while (!leads && leads.error().text().find("is alive") != std::string::npos)
+    while (!leads && (leads.error().text().contains("already leads") ||
+                      leads.error().text().contains("is alive")))
       leads = replica_->transfer_to("rm");
     transferred.set_value(std::move(leads));
   };

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "library/roles/election.h"
 #include "tests/library/three_replicas.h"
 
 namespace varve {
@@ -50,6 +51,17 @@ class FailoverLines : public ThreeReplicas {
  private:
   std::size_t first_line_ = 0;
 };
+
+TEST_F(FailoverLines, a_candidate_that_loses_at_a_healthy_start_says_only_that_another_leads) {
+  const SimReplica& leader = begin();
+  SimReplica& late = *replicas_[&leader == replicas_[0].get() ? 1 : 0];
+  const Result<Epoch> term = world().wait(late.core().lead(false));
+  ASSERT_FALSE(term);
+  EXPECT_EQ(term.error().code(), ErrorCode::kBusy);
+  EXPECT_THAT(lost_election_line(late.election.name, term.error()),
+              ::testing::MatchesRegex("election: rm[12] stays a standby: [^:]+ already leads"));
+  EXPECT_FALSE(world().log_contains("becoming the"));
+}
 
 TEST_F(FailoverLines, each_host_tells_of_a_killed_leader_once) {
   SimReplica& old = begin();

@@ -67,7 +67,7 @@ class ClusterSystemCallTest : public ClusterTest {
     for (std::size_t i = 0; i < kVictim; ++i) start_node(i);
   }
   bool victim_has_cut() {
-    return node(kVictim).process().output().find("took back txids") != std::string::npos;
+    return node(kVictim).process().output().find("truncated txids") != std::string::npos;
   }
   void expect_all_well() {
     EXPECT_EQ(check(), "");

@@ -161,9 +161,9 @@ void print_replicas(TextSink& out, const ReplicaFindings& findings) {
       out.write(escaped(fmt::format("{}: {}", replica.info.name, finding.text)) + "\n");
   print_work(out, findings);
   for (const wire::ReplicaInfo& gone : findings.gone)
-    out.write(fmt::format("{} has been unreachable since {}{}{}\n", escaped(gone.name),
-                          since_text(gone),
-                          gone.problem.empty() ? "" : "; it said: ", escaped(gone.problem)));
+    out.write(
+        fmt::format("{} has been unreachable since {}{}{}\n", escaped(gone.name), since_text(gone),
+                    gone.problem.empty() ? "" : "; its last report: ", escaped(gone.problem)));
   for (const std::string& problem : findings.problems) out.write(escaped(problem) + "\n");
 }
 

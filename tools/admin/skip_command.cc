@@ -261,8 +261,9 @@ class SkipRun {
     std::string body = encode(Skip{txid, fmt::format("`varve ha skip` on {}", host_name())});
     CO_ASSIGN_OR_RETURN(const FramePtr frame,
                         co_await writer_->append_control(FrameKind::kSkip, std::move(body)));
-    console_.step(fmt::format("no replica applies transaction {}; transaction {} is the record",
-                              txid.value, frame->header().first_txid));
+    console_.step(fmt::format(
+        "transaction {} is skipped, so its effect is lost; the log records the skip at txid {}",
+        txid.value, frame->header().first_txid));
     co_return ok();
   }
 

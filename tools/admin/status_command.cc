@@ -12,6 +12,7 @@
 #include "base/uuid.h"
 #include "journal/health/judge.h"
 #include "journal/kinds/journal_kind.h"
+#include "journal/quorum/status/node_problems.h"
 #include "journal/view/kind_status.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/node_details.h"
@@ -182,7 +183,7 @@ bool print_writer(TextSink& out, const ReplicaFindings& findings) {
 void print_remarks(TextSink& out, const NodeFinding& node, const JournalCopyStatus& copy,
                    bool has_leader) {
   if (!node.problem.empty())
-    out.write(escaped(node.address + ": " + node.problem) + "\n");
+    out.write(escaped(with_address(node.address, node.problem)) + "\n");
   else if (has_leader && node.member && node.state && node.state->writer_alive.empty())
     out.write(escaped(node.address + ": it does not hear the leader") + "\n");
   for (const CopyFinding& finding : judge_copy(copy))
@@ -376,7 +377,7 @@ Task<Result<void>> show_status(JournalConsole& console, std::string address) {
   const KindStatus status = co_await kind_of(url).status(console.seams(), url);
   const std::optional<Error> objection =
       std::visit(StatusOutput{console, status.journal}, status.found);
-  if (objection) co_return fail(objection->within("the journal could not serve a writer now"));
+  if (objection) co_return fail(objection->within("no new writer can start now"));
   co_return ok();
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "journal/lease_setting.h"
+#include "journal/quorum/status/node_problems.h"
 #include "journal/wire/program_rules.h"
 #include "tools/admin/node_details.h"
 #include "tools/console/count_text.h"
@@ -37,7 +38,8 @@ void judge_node(const ReplicaFindings& found, const NodeFinding& node, Diagnosis
     out.warning("node", node.address, "it is no member",
                 "remove it from the journal's address, or use `varve journal add`");
   else if (!node.problem.empty() && (found.has_members() || !node.has_none))
-    out.problem("node", node.address, node.problem, advice_for(node));
+    out.problem("node", node.address, without_address(node.address, node.problem),
+                advice_for(node));
   else if (why_not_counted.empty() && !node.share_problem.empty())
     out.warning("node", node.address, "it is not ready: " + node.share_problem,
                 "stop no other node meanwhile; `varve journal status` shows its progress");
@@ -219,9 +221,10 @@ void judge_replicas(const ClusterState& state, Diagnosis& out) {
   }
   judge_health_of_replicas(found, out);
   for (const wire::ReplicaInfo& gone : found.gone)
-    out.warning("replica", gone.name,
-                "it is unreachable: it has stopped, hangs, loads or is cut off",
-                state.elects ? "see its log; the journal forgets it after a day" : "see its log");
+    out.warning(
+        "replica", gone.name,
+        "it is unreachable: it has stopped, hangs, loads its state, or has lost the network",
+        state.elects ? "see its log; the journal forgets it after a day" : "see its log");
 }
 
 void judge_upgrade(const ClusterState& state, Diagnosis& out) {

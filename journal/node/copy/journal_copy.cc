@@ -224,7 +224,7 @@ Task<std::optional<StoreAnswer>> JournalCopy::cut_to_match(const AppendRequest& 
         log_->end().txid.value, log_->committed().txid.value);
   ++counts().cuts;
   counts().frames_cut += end.value - common.txid.value;
-  seams_.log(LogLevel::kInfo, fmt::format("journal {}: took back txids {} to {}, which were never "
+  seams_.log(LogLevel::kInfo, fmt::format("journal {}: truncated txids {} to {}, which were never "
                                           "committed: epoch {} continues after txid {}",
                                           options_.name, common.txid.value + 1, end.value,
                                           append.epoch.value, common.txid.value));

@@ -44,7 +44,7 @@ void ReignHistory::disconnect() {
   if (reigns_.empty() || end_) return;
   const std::string& writer = reigns_.front().writer;
   end_ = {writer + " stopped, died, or lost its connection", clock_.now(), true};
-  tell_(fmt::format("the connection of the leader {} has ended", writer));
+  tell_(fmt::format("the connection between this node and the leader {} has ended", writer));
 }
 
 void ReignHistory::release(Epoch epoch) {

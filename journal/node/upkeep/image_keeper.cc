@@ -72,8 +72,9 @@ Task<void> ImageKeeper::look_again_and_again() {
     auto looked = co_await look();
     const std::string problem = looked ? std::string() : looked.error().text();
     if (!problem.empty() && problem != problem_)
-      seams_.log(LogLevel::kInfo, fmt::format("journal {}: the newest image does not come: {}",
-                                              copy_.name(), problem));
+      seams_.log(LogLevel::kInfo,
+                 fmt::format("journal {}: this node will try again to fetch the newest image: {}",
+                             copy_.name(), problem));
     problem_ = problem;
   }
 }

@@ -54,7 +54,7 @@ class Attempt {
       consult_arbiter();
       choose_epoch();
       if (!writer_alive_.empty() && !candidate_.claim.force)
-        co_return fail(ErrorCode::kBusy, fmt::format("{} writes and is alive", writer_alive_));
+        co_return fail(ErrorCode::kBusy, fmt::format("{} already leads", writer_alive_));
       if (epoch_) {
         CO_ASSIGN_OR_RETURN(const std::optional<LogChoice> choice, choose_log(promised_, verdict_));
         if (choice && !is_outbid()) {

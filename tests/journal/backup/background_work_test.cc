@@ -197,7 +197,7 @@ TEST_P(WorkOnEachKind, work_is_ok_only_when_it_has_been_tried) {
   start(1);
   start(2);
   expect_state("backup", "off", "no replica has it");
-  expect_state("checkpoint", "ready", "no attempt of rm1");
+  expect_state("checkpoint", "ready", "none was due at rm1");
   write(25, seconds(20));
   expect_state("checkpoint", "ok", "rm1 has succeeded");
 }

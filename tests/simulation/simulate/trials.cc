@@ -218,7 +218,7 @@ void expect_writes(Stage& stage, Time lease, const std::string& when, unsigned h
   const Time longest = keep_writing(stage, lease + 1s);
   stage.padding = 0;
   const bool took_back = std::any_of(log.begin() + lines_before, log.end(), [](const auto& line) {
-    return line.find("took back") != std::string::npos;
+    return line.find("truncated txids") != std::string::npos;
   });
   const int syncs = took_back || is_behind ? 18 : 10;
   const Time most = lease + (1 + hanging_disks) * 1s + 40 * stage.delay + syncs * stage.sync;

@@ -193,7 +193,7 @@ TEST_P(ProgramCommands, R87_skip_brings_unfit_replicas_back_without_a_restart) {
   EXPECT_THAT(skip(poison, "no").problems, HasSubstr("nothing was skipped"));
   const Printed skipped = skip(poison);
   EXPECT_EQ(skipped.problems, "");
-  EXPECT_THAT(skipped.out, AllOf(HasSubstr("{\"poison\":null}"), HasSubstr("is the record")));
+  EXPECT_THAT(skipped.out, AllOf(HasSubstr("{\"poison\":null}"), HasSubstr("records the skip")));
   expect_balances(100);
   lead(c());
   EXPECT_THAT(skip(poison).out, HasSubstr("is skipped already"));

@@ -1,0 +1,31 @@
+// Words the problems of journal nodes, so that a line names each node and each cause once. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace varve {
+
+// The problem for a line whose subject is already the node at `address`.
+std::string without_address(std::string_view address, std::string problem);
+
+// "ADDRESS: problem".
+std::string with_address(std::string_view address, std::string problem);
+
+// Lists the problems of several nodes on one line. Nodes with the same problem share an entry:
+// "a:8485, b:8485: connecting: Connection refused; c:8485: it holds no journal main".
+class NodeProblems {
+ public:
+  void add(std::string_view address, std::string problem);
+  std::string text() const;
+
+ private:
+  struct Entry {
+    std::string addresses;
+    std::string problem;
+  };
+  std::vector<Entry> entries_;
+};
+
+}  // namespace varve
