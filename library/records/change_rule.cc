@@ -25,11 +25,6 @@ std::string_view name_of_this_thread() {
   return name.data();
 }
 
-bool is_loop(detail::MachineHooks& hooks) {
-  return std::atomic_ref(hooks.loop_thread).load(std::memory_order_relaxed) ==
-         number_of_this_thread();
-}
-
 [[noreturn]] void refuse(const StateMachine& machine, const std::string& mistake) {
   if (QueryScope* const query = QueryScope::of(machine)) query->note_mistake(mistake);
   throw std::logic_error(mistake);

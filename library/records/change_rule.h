@@ -5,6 +5,7 @@
 // Threads: any.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string_view>
 
@@ -37,6 +38,11 @@ void use_feature_version_on_this_thread(std::uint32_t version);
 // See MachineHooks::applying_thread.
 inline std::uint64_t number_of_this_thread() {
   return reinterpret_cast<std::uintptr_t>(__builtin_thread_pointer());
+}
+// True on the event loop that drives the machine with these hooks.
+inline bool is_loop(detail::MachineHooks& hooks) {
+  return std::atomic_ref(hooks.loop_thread).load(std::memory_order_relaxed) ==
+         number_of_this_thread();
 }
 
 }  // namespace varve

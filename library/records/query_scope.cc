@@ -20,11 +20,6 @@ constexpr std::ptrdiff_t kExactReadsMax = 1024;
 
 thread_local QueryScope* innermost_query = nullptr;
 
-bool is_loop_of(const StateMachine& machine) {
-  return std::atomic_ref(detail::MachineHooks::of(machine).loop_thread)
-             .load(std::memory_order_relaxed) == number_of_this_thread();
-}
-
 }  // namespace
 
 QueryScope::QueryScope(const StateMachine& machine)
@@ -108,7 +103,8 @@ detail::KeyRead* QueryScope::begin_read(detail::KeyRead read) {
 detail::KeyRead* detail::begin_read(const KeySource& source) {
   if (source.is_live) {
     // The event loop reads so often that a call of the whole check would show in each find().
-    if (innermost_query == nullptr && is_loop_of(source.map->state())) return nullptr;
+    if (innermost_query == nullptr && is_loop(detail::MachineHooks::of(source.map->state())))
+      return nullptr;
     check_read(source.map->state(), source.map->name(),
                "outside inspect(), read maps, indexes and values with .in(view)");
     return nullptr;
