@@ -70,7 +70,7 @@ target_compile_options(varve_flags INTERFACE
 # scripts/mutants does replace them, in a debug build.
 target_compile_options(varve_flags INTERFACE
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
-# Varve's own sources read arrays of words and keys from raw bytes. Users' programs need no such flag.
+# Varve's own sources read words and keys from raw bytes. Users' programs do not get this flag.
 target_compile_options(varve_flags INTERFACE -fno-strict-aliasing)
 # No object file holds the path of the clone, so the compiler's cache serves every clone.
 target_compile_options(varve_flags INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
@@ -160,10 +160,10 @@ function(varve_schema folder)
   endif()
 endfunction()
 
-# varve_take_system_runtime(TARGET): for a target that goes into a jar.
-# A JVM may have loaded the system's C++ runtime, which Cap'n Proto needs
-# too, and a process can have only one. So the target takes that runtime, and holds only the newer
-# functions itself. The oldest runtime beside Cap'n Proto is the system's.
+# varve_take_system_runtime(TARGET): for a target that goes into a jar. A JVM may have loaded the
+# system's C++ runtime, which Cap'n Proto needs too, and a process can have only one runtime. So the
+# target takes that runtime, and holds only the newer functions itself. The oldest runtime beside
+# Cap'n Proto is the system's.
 file(GLOB VARVE_SYSTEM_RUNTIME ${varve_capnp_capnp_LIBDIR}/libstdc++.so.6.0.*[0-9])
 list(SORT VARVE_SYSTEM_RUNTIME COMPARE NATURAL)
 function(varve_take_system_runtime target)

@@ -264,7 +264,7 @@ Task<Result<kj::Own<ImageReader>>> ImageDirectory::open_image(TxId txid, OpenMod
     const auto renamed =
         image_damaged(fmt::format("the header at offset 0 is of txid {}, the name says {}: renamed",
                                   image->header().txid, txid.value));
-    co_return fail(image->named(renamed.value()));
+    co_return fail(image->named(renamed.error()));
   }
   co_return kj::mv(image);
 }

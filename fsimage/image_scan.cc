@@ -103,7 +103,7 @@ Result<void> ImageScan::decode_and_consume(Lane& lane) const {
     const auto damaged =
         image_damaged(fmt::format("the chunk at offset {} is not a sequence of {} records", offset,
                                   lane.decoder.header().records));
-    return fail(image_.named(damaged.value()));
+    return fail(image_.named(damaged.error()));
   }
   if (consumer == nullptr) return ok();
   Result<void> consumed = (*consumer)(lane.item.sequence, lane.records);
@@ -132,7 +132,7 @@ Result<void> ImageScan::check_record_counts() const {
     const auto damaged =
         image_damaged(fmt::format("section {} has {} records, expected {}", section.entry.id,
                                   section.records, section.entry.records));
-    return fail(image_.named(damaged.value()));
+    return fail(image_.named(damaged.error()));
   }
   return ok();
 }

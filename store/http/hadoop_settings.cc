@@ -142,7 +142,7 @@ Result<void> HadoopSettings::include(const XmlElement& element, const std::strin
   if (!element.attributes.contains("href")) return ok();
   const std::string path = included_path(element.attributes.at("href"));
   const auto skip = [&](std::string_view why) {
-    if (!skipped_include_) skipped_include_ = not_understood(file, element, why).value();
+    if (!skipped_include_) skipped_include_ = not_understood(file, element, why).error();
     return ok();
   };
   if (path.empty()) return skip("the include names no local file");

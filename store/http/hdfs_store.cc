@@ -180,8 +180,8 @@ class HdfsStore final : public Store {
           has_cause(result, Cause::kSafeMode)) {
         if (active_.exchange(number) != number) ++reconnects_;
         has_answered_ = true;
-        return in_store<T>(address_, doing, name,
-                           std::move(result).transform_error(&HdfsError::error));
+        const auto plain = [](HdfsError&& failed) { return std::move(failed.error); };
+        return in_store<T>(address_, doing, name, std::move(result).transform_error(plain));
       }
       // A late failure of a NameNode that was left changes nothing.
       if (active_.compare_exchange_strong(number, (number + 1) % nodes_.size())) ++reconnects_;
