@@ -180,7 +180,7 @@ class HdfsStore final : public Store {
           has_cause(result, Cause::kSafeMode)) {
         if (active_.exchange(number) != number) ++reconnects_;
         has_answered_ = true;
-        const auto plain = [](HdfsError&& failed) { return std::move(failed.error); };
+        const auto plain = [](HdfsError&& why) { return std::move(why.error); };
         return in_store<T>(address_, doing, name, std::move(result).transform_error(plain));
       }
       // A late failure of a NameNode that was left changes nothing.
