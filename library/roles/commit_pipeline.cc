@@ -64,9 +64,10 @@ void CommitPipeline::log_checksums() {
       frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(was_framed_idle_)));
 }
 
-// Logs the leader's build, unless a record has already named the build. A replica must know that
-// build when it meets a transaction, even if the replica began to read at the last image (R154,
-// R170). Build 0 means unknown, and needs no record.
+// The build is the id of the leader's executable, and each record of checksums carries that id. A
+// replica needs the id to decide what to do when apply() fails (R154, R170). A replica may begin to
+// read at an image, so the leader logs such a record before the first transaction of its term, and
+// again after each image. Build 0 means unknown, and needs no record.
 void CommitPipeline::name_build() {
   if (!has_named_build_ && state_.program().build() != 0) log_checksums();
 }
@@ -109,8 +110,9 @@ Task<void> CommitPipeline::follow_own_records() {
   }
 }
 
-// A quorum's writer frames records of its own, which have nothing to apply. When all frames of this
-// pipeline are applied, each later committed frame is such a record, so the state passes it (R76).
+// A quorum's writer appends records of its own, such as changes of members. Those records do not
+// pass through this pipeline, and have nothing to apply. When the pipeline is idle, each committed
+// frame beyond the state is such a record, so the state's txid simply advances (R76).
 void CommitPipeline::pass_own_records() {
   if (in_flight_ > 0 || !apply_.idle() || stopped_ || !state_.is_good()) return;
   const LogPosition committed = writer_->committed();
@@ -189,9 +191,9 @@ void CommitPipeline::append(SubmitQueue::Batch batch) {
                    }));
 }
 
-// Asserts that appends end in the order in which they began. A frame that overtook another one
-// would be applied to the wrong state. Txids cannot show that, because the writer's records leave
-// gaps.
+// Asserts that appends end in the order in which they began. A frame that overtook another frame
+// would be applied to the wrong state. The check counts appends and not txids, because the writer's
+// own records leave gaps between the txids.
 kj::Promise<Result<FramePtr>> CommitPipeline::in_order(kj::Promise<Result<FramePtr>> append) {
   return append.then([this, before = appends_begun_++](Result<FramePtr>&& frame) {
     CHECK(!frame || appends_ended_ >= before, appends_ended_, before);

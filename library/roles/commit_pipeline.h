@@ -69,13 +69,15 @@ class CommitPipeline final : private ApplyQueue::Listener {
   void pump() { take_frames(true); }
   // Appends a control record, in order with the transactions. Resolves when it is committed.
   kj::Promise<Result<TxId>> append_record(FrameKind kind, std::string body);
-  // While this is set, each transaction is followed at once by a record of the state's checksums
-  // (R156). A standby of another build waits for that record (R170).
+  // While `is_wanted` is true, the pipeline logs a record of the state's checksums right after each
+  // transaction (R156). That record proves that the leader has applied the transaction, and a
+  // standby with another build of the program waits for that proof (R170).
   void confirm_at_once(bool is_wanted);
   // Call when the term ends. From then on no answer waits for a record of checksums, because the
   // nodes may be gone.
   void end_checksums();
-  // Appends the record that confirms the last transactions of the term.
+  // Appends a last record of checksums, which proves that the leader has applied the term's last
+  // transactions.
   // Precondition: end_checksums() was called, and each transaction has its answer.
   void log_last_checksums();
   // Refuses each transaction that is not framed yet, and each later one.
@@ -151,7 +153,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   // transaction.
   bool was_framed_idle_ = false;
   bool has_ended_checksums_ = false;  // end_checksums() was called
-  bool confirms_at_once_ = false;     // see confirm_at_once()
+  bool confirms_at_once_ = false;     // log the checksums after each transaction
   // A record of checksums has named the leader's build in this term, and after the last image.
   bool has_named_build_ = false;
   unsigned marks_waiting_ = 0;         // the checkpoint marks that wait until idle() is true

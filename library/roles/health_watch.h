@@ -81,7 +81,7 @@ class HealthWatch {
   Seams seams_;
   const HostMeter meter_;
   const std::function<Facts()> facts_;
-  wire::ReplicaHealth health_;       // see health()
+  wire::ReplicaHealth health_;       // the current report
   std::uint64_t image_bytes_ = 0;    // the size of the newest known image
   std::uint64_t appends_ended_ = 0;  // AppendFacts::ended at the last check
   unsigned stalled_looks_ = 0;       // checks in a row in which no pending append has ended

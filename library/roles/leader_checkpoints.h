@@ -1,6 +1,7 @@
-// The checkpoints of one term. A Checkpointer decides when one is due. On a replica, a standby
-// makes the image if one is eligible (R79). This class connects both to the leader's state, serves
-// the requests of programs and operators, and reports the result.
+// Makes the checkpoints of one term. A Checkpointer decides when a checkpoint is due. The leader
+// then asks an eligible standby to write the image, and writes the image itself only if there is no
+// such standby (R79). This class gives the Checkpointer the leader's state, serves the program's
+// and the operator's requests for a checkpoint, and reports the results.
 //
 // Threads: the event loop's.
 // Errors:  kClosed after refuse_more().

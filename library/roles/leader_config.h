@@ -71,8 +71,9 @@ class LeaderOwner {
   virtual std::optional<KnownReplicas> replicas_of_last_day() const = 0;
   // Returns 0 if the journal has no elections.
   virtual std::chrono::nanoseconds election_timeout() const = 0;
-  // call_load() says how long callers wait at all replicas, and wait_cause() says what they wait
-  // for at this replica. The leader postpones the end of leases by these facts (R107).
+  // The leader extends the leases of its clients while an overloaded replica delays their renewals
+  // (R107). call_load() returns those delays, as the replicas have reported them. wait_cause()
+  // describes the cause of the delay at this replica, for the status.
   virtual CallLoad call_load() const = 0;
   virtual std::string wait_cause() const = 0;
   // Adds the replica's own fields to `claim` before the leader campaigns. The leader keeps the

@@ -49,8 +49,9 @@ bool ProgramUpgrade::all_can_clear_residue(bool force) const {
          (force || std::ranges::all_of(known->away, can));
 }
 
-// Commits a checkpoint record that makes all replicas clear their residue (R100). Does nothing
-// while another replica's program cannot do that; a later finalize() then commits the record.
+// Commits a checkpoint mark that makes all replicas clear the residue in their unions (R100). The
+// function does nothing while some replica cannot do that, and a later finalize() then commits the
+// mark.
 Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
   if (!program_.residue().matters() || program_.residue().clears()) co_return ok();
   co_await hear_of_the_others();
@@ -67,7 +68,7 @@ Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
   // that changes the rules must come after that step (R46).
   CO_TRY(co_await log_.begin_new_rules());
   level_ = std::max(level, kBaseLevel);
-  CO_TRY(co_await log_level());  // a leader may have failed between the two steps of raise_level()
+  CO_TRY(co_await log_level());  // completes a raise_level() that was interrupted
   if (program_.facts().level() < newest_level())
     seams_.log(LogLevel::kWarning,
                fmt::format("the log has feature version {}, so the maps keep the results of an "

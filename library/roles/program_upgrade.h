@@ -1,8 +1,8 @@
-// Activates the program of the active replica in the log, once all replicas seen within the last
-// day can follow. A new schema is activated automatically, by starting a new segment (protocol
-// R83). A newer program version is activated only when an operator calls finalize(), which commits
-// a ProgramVersion record and makes an image before and after it (R85). A log without transactions
-// gets the newest version at once.
+// Upgrades the log to the leader's program, once each replica that was seen within the last day can
+// follow. There are two kinds of upgrade. A new schema becomes active automatically, in a new
+// segment (protocol R83). A new program version becomes active only when an operator calls
+// finalize(), which commits a ProgramVersion record and makes an image before and after that record
+// (R85). A log without transactions gets the newest version at once.
 //
 // Threads:   the event loop's.
 // Errors:    kRefused names the replicas or nodes that could not follow. Nothing has changed then.

@@ -59,9 +59,9 @@ class StallDetector {
   bool is_stalled_at(TxId applied) const { return is_stalled_ && applied == applied_; }
 
  private:
-  // Updates readable_, the txid that this standby should be able to reach. The last transactions of
-  // a dead writer may stay unreadable until the next writer confirms that they are committed. So a
-  // txid counts only when the furthest replica has advanced beyond it.
+  // Updates readable_ from the reports of the other replicas. The newest txid of another replica
+  // does not count yet: if its writer has died, that txid stays unreadable until the next writer
+  // confirms the commit. So a txid counts only once the furthest replica has advanced beyond it.
   void hear(const std::vector<wire::ReplicaInfo>& others) {
     TxId furthest;
     for (const wire::ReplicaInfo& other : others)
@@ -165,15 +165,15 @@ class Standby {
   ViewPublisher& views_;
   Turns& roles_;
 
-  StallDetector watch_;   // see is_stalled()
+  StallDetector watch_;   // notices when the standby stops making progress
   TxId committed_;        // the highest committed txid that the journal has reported
-  MembersAhead ahead_;    // see set_members_ahead(); may be empty
-  OpenedJournal opened_;  // see opened()
+  MembersAhead ahead_;    // names the nodes with longer logs; may be empty
+  OpenedJournal opened_;  // the open journal and its images
   // Applies the committed frames; null while not following.
   kj::Own<StateFollower> follower_;
   std::optional<Error> problem_;  // why the standby does not follow now
   std::string said_;              // the text of the problem that was logged last
-  std::string load_progress_;     // see load_progress()
+  std::string load_progress_;     // describes a slow load; otherwise empty
   // Cancels the requests to the journal when the standby gives the journal up.
   kj::Canceler asked_;
   // The task keep_following(). This field is the last, so that it is destroyed first.

@@ -51,7 +51,7 @@ class AbsenceJudge {
 
   // True if the candidate's last connection or request to this member has failed.
   bool has_failed(const std::string& address) const { return failed_.contains(address); }
-  // True if the attempt cannot count on `voter`.
+  // True if the candidate should stop waiting for `voter`.
   bool is_away(const Member& voter, const Said& said) const;
   // True while the candidate should wait for the learner of a sole voter. That learner may still
   // report a higher promise or lineage.

@@ -61,7 +61,7 @@ void Arbiter::follow(const Configuration& configuration) {
 
 void Arbiter::follow_writer(const Configuration& configuration) {
   const Ballot before = followed();
-  if (!of_writer_) look_is_due_ = true;  // a dead candidate may have decided the ballot
+  if (!of_writer_) look_is_due_ = true;  // an earlier candidate may have won the ballot
   of_writer_ = ballot_of(configuration, configuration.ballot);
   if (unnamed_ == configuration.ballot) unnamed_ = Uuid();
   note_followed(before);
@@ -230,8 +230,9 @@ kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch 
                 "making a tie-breaker record at " + view_.address);
 }
 
-// Uses a store that does not resend slow requests. A second request to create a token could arrive
-// after a winner has removed that token, and a missing token must never come back (R54).
+// Creates the ballot through a client that never repeats a slow request. A repeated request could
+// arrive late, and create a token again that a winner has already removed. The loser could then win
+// too (R54).
 Task<Result<void>> Arbiter::create_with_single_requests(Ballot ballot) {
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_plain_store(seams_, address_));
   co_return co_await create_ballot(*store, ballot);
@@ -253,8 +254,9 @@ void Arbiter::remove_spent(Epoch epoch, TxId record) {
     tasks_.add(sweep(epoch));
 }
 
-// Keeps the ballots of later epochs, which belong to later writers. Also keeps this writer's newest
-// ballots, because a later writer may continue with one of them.
+// Removes the obsolete ballots. The ballots of later epochs stay, because they belong to later
+// writers. This writer's newest ballots stay too, because a later writer may take over a
+// configuration that names one of them.
 Task<void> Arbiter::sweep(Epoch epoch) {
   const Uuid named = followed().id;
   const Uuid unnamed = unnamed_;

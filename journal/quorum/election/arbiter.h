@@ -47,11 +47,11 @@ class Arbiter {
   ~Arbiter() noexcept {}
   KJ_DISALLOW_COPY(Arbiter);
 
-  // From now on, polls the ballot of this configuration. Without a ballot, the poll only checks
-  // that the store answers.
+  // From now on, polls the ballot of this configuration. If the configuration has no ballot, the
+  // poll only checks that the store answers.
   void follow(const Configuration& configuration);
-  // As follow(), for a writer. Until end_of_reign() the writer's configuration takes precedence,
-  // because it may be newer than the one that the nodes report.
+  // As follow(), but for the configuration of this process's writer. That configuration may be
+  // newer than the one that the nodes report, so it takes precedence until end_of_reign().
   void follow_writer(const Configuration& configuration);
   void end_of_reign();
 
@@ -62,17 +62,20 @@ class Arbiter {
   bool is_store_checked() const { return fitness_.is_checked(); }
   // The last verdict that ask_for() has won.
   const BallotVerdict& verdict() const { return verdict_; }
-  // Resolves when view() or verdict() has changed, or a request may be made again.
+  // Resolves when view() or verdict() has changed. Also resolves 100 ms after a request of
+  // ask_for() has ended, because ask_for() may then repeat that request.
   kj::Promise<void> when_changed() { return changed_.wait(); }
 
-  // Begins to request a verdict for `disk`, unless such a request is running or cannot succeed.
-  // Precondition: the disk has stored a record that lets it win (R57).
+  // Asks the arbiter in the background to let the voter with `disk` continue alone. The call does
+  // nothing if such a request is running, or cannot succeed.
+  // Precondition: that voter has stored the configuration record that names the ballot (R57).
   void ask_for(const Configuration& configuration, Uuid disk);
   // Creates a ballot for the voters of `pair`, and returns its id. Fails after two seconds.
   kj::Promise<Result<Uuid>> make_ballot(const Configuration& pair, Epoch epoch);
-  // Removes the ballots of `epoch` and of older epochs, except the writer's current ones. Runs once
-  // for each `record`. Precondition: the writer of `epoch` has committed its configuration, whose
-  // txid is `record`.
+  // Removes the obsolete ballots from the store: those that writers up to `epoch` have created,
+  // except the ballots that the current writer uses. `record` is the txid of the writer's
+  // configuration record, and a second call with the same txid does nothing.
+  // Precondition: that record is committed.
   void remove_spent(Epoch epoch, TxId record);
 
  private:
@@ -103,7 +106,7 @@ class Arbiter {
   Ballot of_nodes_;  // the ballot of the configuration that the nodes report
   // The ballot of the configuration of this process's writer; nullopt: the process has no writer.
   std::optional<Ballot> of_writer_;
-  std::chrono::nanoseconds looked_at_{0};  // see looked_at()
+  std::chrono::nanoseconds looked_at_{0};  // when the last successful poll began
   bool watches_ = false;                   // the polling task, watch(), has been started
   bool look_is_due_ = false;               // the next poll begins without a pause
   // The txid of the configuration record for which sweep() has last run.
@@ -114,12 +117,12 @@ class Arbiter {
   Uuid unnamed_;
   // The requests for a verdict that are in flight, as pairs of a ballot and a disk.
   std::set<std::pair<Uuid, Uuid>> asking_;
-  wire::ArbiterView view_;  // see view()
+  wire::ArbiterView view_;  // what the last poll or request has found
   // Remembers the store's last error, so that the log names each cause once.
   RecurringFailure failure_;
-  BallotVerdict verdict_;  // see verdict()
+  BallotVerdict verdict_;  // the last ballot that this process has won
   Signal hurry_;           // ends the pause between two polls
-  Signal changed_;         // see when_changed()
+  Signal changed_;         // wakes the callers of when_changed()
   Tasks tasks_;            // destroyed first
 };
 

@@ -57,7 +57,8 @@ BallotFinding won_by(Uuid disk) {
 
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random) {
   CO_TRY(co_await probe_store(store, random));
-  // The object is named like a ballot of epoch 0, so that a writer's sweep removes a leftover one.
+  // The test object is named like a ballot of epoch 0. If this process dies, the next writer then
+  // removes the object together with the obsolete ballots.
   const std::string name = ballot_object(namespace_id, Uuid{random.next(), 0}, kCheckPart);
   CO_TRY(co_await store.create(name, as_bytes("check")));
   CO_TRY(co_await store.remove(name));
@@ -97,9 +98,10 @@ Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot) {
 Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid disk) {
   CHECK(std::ranges::count(ballot.voters, disk, &Member::disk) == 1, to_hex(disk));
   const Uuid other = ballot.voters[ballot.voters[0].disk == disk ? 1 : 0].disk;
-  // Read this voter's token first, for two reasons. An answer shows that this process hears the
-  // arbiter, and so can learn the verdict that it is about to create. And a loser that finds the
-  // verdict deleted must not remove the winner's token.
+  // Read this voter's token first, for two reasons. First, an answer proves that this process hears
+  // the arbiter, so the process will also learn the verdict that it creates. Second, a voter that
+  // has lost its token must stop here: if somebody has deleted the verdict, that voter would
+  // otherwise remove the winner's token.
   CO_ASSIGN_OR_RETURN(const bool had_token, co_await is_in_box(store, token_name(ballot, disk)));
   if (!had_token) {
     CO_ASSIGN_OR_RETURN(const std::optional<Uuid> winner, co_await read_verdict(store, ballot));

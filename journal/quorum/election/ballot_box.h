@@ -39,10 +39,11 @@ struct BallotFinding {
 // could give two verdicts for one ballot.
 Task<Result<void>> check_ballot_box(AsyncStore& store, Uuid namespace_id, Random& random);
 
-// Creates both tokens. After an error the ballot's id must never be used. `store` must send each
-// request only once.
+// Creates the tokens of both voters. After an error the caller must never use the ballot's id.
+// `store` must send each request only once.
 Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot);
-// The result is only a hint. A voter may continue alone only after decide_ballot() (R53).
+// Reads the state of the ballot. The result is only a hint: a voter may continue alone only after
+// decide_ballot() (R53).
 Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot);
 // Requests a verdict for the voter `disk`. That voter has won only if the result is kDecided with
 // `disk` as the winner.

@@ -1,6 +1,6 @@
-// Reads what a new writer needs of the log that it has chosen: the frames that are not known to be
-// committed, and the list of segments. The chosen log must reach all that is known to be committed
-// (R12), and the new term continues its last segment if possible (R50).
+// A candidate chooses the best log among its voters (R11). This file then reads two things from
+// that log: the tail, which is the frames that are not known to be committed, and the list of
+// segments. The new term continues the last segment if possible (R50).
 #pragma once
 
 #include <chrono>
@@ -12,8 +12,9 @@
 
 namespace varve {
 
-// Adds the tail and the segments to `reign`. `connection` leads to the member that gave `chosen`.
-// The references outlive the task.
+// Adds the tail and the segments to `reign`. `chosen` is the promise of the member with the best
+// log, and `connection` leads to that member. The references must outlive the task.
+// Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
 // Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
 Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate, WonReign reign,
                                         PromiseAnswer chosen, NodeConnection& connection,

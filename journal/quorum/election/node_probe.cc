@@ -33,7 +33,8 @@ bool NodeProbe::passes() const {
   return !failed_ && waited_ < kProbeSlack + 3 * answered_in_;
 }
 
-// The probe in flight counts as a sample as soon as it has taken longer than the last one.
+// Returns the recent round trips, shortest first. The probe in flight counts too once it has taken
+// longer than the last probe, so that a slowdown shows at once.
 std::vector<std::chrono::nanoseconds> NodeProbe::sorted_times() const {
   CHECK(times_.size() <= kProbesKept, times_.size());
   if (failed_) return {wire::Reach::kNever};

@@ -139,8 +139,8 @@ bool VoterProbes::is_slow(const std::string& address) const {
 
 bool VoterProbes::is_cut_off(const std::vector<std::string>& owing) {
   if (!replaceable_) return false;
-  // Voters that pass their probes and still owe the frame have slow disks. They would delay any
-  // other writer too.
+  // A voter that answers its probes and still has not acknowledged the frame has a slow disk. That
+  // disk would delay any other writer too, so such a voter does not count for a standby.
   std::uint64_t slow_disks = 0;
   for (const Voter& voter : voters()) {
     if (std::ranges::count(owing, voter.member->address) == 0) continue;
@@ -175,8 +175,9 @@ bool VoterProbes::must_let_standby_try(Epoch epoch, bool is_heard) {
   return true;
 }
 
-// A voter's higher promise ends the term (R14). A writer that is cut off sends no heartbeats, and
-// so gets no refusal. Such a writer learns of the promise from the voters' reports instead.
+// Returns an error if a voter has promised a higher epoch, which ends the term (R14). A writer
+// usually learns that from a refused heartbeat. But a writer that is cut off sends no heartbeats,
+// so this function reads the voters' reports.
 std::optional<Error> VoterProbes::fence_above(Epoch epoch) const {
   for (const Voter& voter : voters()) {
     const wire::RollCall* said =

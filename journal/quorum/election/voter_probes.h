@@ -36,7 +36,8 @@ bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
 // has reported no reach.
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
                       const Configuration& configuration);
-// True if `time` is at least 100 times the usual round trip of `reach`, and 10 times the worst one.
+// True if a replica with this `reach` is far quicker than `time`: `time` is at least 100 times that
+// replica's usual round trip, and 10 times its worst round trip.
 bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
 // The usual round trip to a majority, at most 300 ms; 0 if no majority answers. The election's
 // delays and timeouts grow with this value, and a broken link must not make them endless.
@@ -47,8 +48,9 @@ class VoterProbes {
   // `clock` and `links` must outlive this object.
   VoterProbes(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
 
-  // Sets whether the standbys would elect another leader now. If not, this leader does not step
-  // down for a better connected standby.
+  // Sets whether the standbys would elect another leader now, which is false while elections are
+  // paused, for example. If they would not, this leader never steps down for a better connected
+  // standby.
   void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
   // Returns which voters answer the probes, and how soon a majority answers.
@@ -66,9 +68,9 @@ class VoterProbes {
   // True if that node answers much later than a majority does.
   bool is_slow(const std::string& address) const;
 
-  // For a writer whose oldest frame is late. `owing`: the addresses of the members that have not
-  // acknowledged the frame. True: the writer's own links are the cause, so the writer must stop its
-  // heartbeats and let a standby take over (R69).
+  // The writer calls this when its oldest frame is not committed in time. `owing` has the addresses
+  // of the members that have not acknowledged that frame. True: the writer's own network is the
+  // cause, so the writer must stop its heartbeats and let a standby take over (R69).
   bool is_cut_off(const std::vector<std::string>& owing);
   // The writer calls this regularly, also while it is idle. `is_heard` says whether a majority
   // answers the writer's heartbeats. True: the network delivers only the writer's small packets, so
@@ -101,11 +103,12 @@ class VoterProbes {
 
   const Clock& clock_;
   ElectionLinks& links_;
-  bool replaceable_ = false;  // see set_replaceable()
+  bool replaceable_ = false;  // the standbys would elect another leader now
   Epoch watched_;             // the term of the last call of reason_to_give_way()
   // The last time in the term watched_ at which a majority answered the probes quickly.
   std::chrono::nanoseconds quick_at_{0};
-  std::optional<Epoch> gave_way_;  // see gave_way()
+  // The term that this leader has ended for a better standby.
+  std::optional<Epoch> gave_way_;
   // Since when a standby has reached a majority of voters with free space, while this writer has
   // not.
   std::optional<std::chrono::nanoseconds> others_have_room_since_;

@@ -1,7 +1,10 @@
-// The rules of a pair: two voters, whose ties a ballot at the arbiter breaks. A majority is both
-// voters, or the ballot's winner alone (R55). Only a verdict leads from a ballot to a single voter
-// (R59). A returning partner gets a ballot that at first only the sole voter may win (R60). Every
-// other change passes through a pair without a ballot (R61). Pure functions.
+// The rules of a pair, as pure functions. A pair has two voters, and a ballot at the arbiter breaks
+// their ties.
+// - A majority is both voters, or the ballot's winner alone (R55).
+// - A configuration with a ballot may shrink to one voter only after a verdict (R59).
+// - When the lost voter returns, the pair gets a new ballot. At first only the voter that ran alone
+// may win that ballot (R60).
+// - For any other change of members, the pair first drops its ballot (R61).
 #pragma once
 
 #include <vector>
@@ -29,8 +32,8 @@ const Member& partner_of(const Configuration& pair, Uuid disk);
 
 // True if the verdict makes its winner alone a majority of this configuration.
 bool settles(const BallotVerdict& verdict, const Configuration& configuration);
-// Returns the configuration for counting majorities, in which the verdict's loser is a learner. The
-// result is never written to the log.
+// Returns `configuration` with the verdict's loser as a learner, so that the winner alone counts as
+// a majority. The result is never written to the log.
 Configuration counted(Configuration configuration, const BallotVerdict& verdict);
 
 // True if `disk` has won or could win, by what a replica last read at its arbiter. Only a hint.
@@ -38,8 +41,9 @@ bool looks_winnable(const wire::ArbiterView& view, const Configuration& configur
 // True if `disk` can never win, by what a replica last read at its arbiter.
 bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
 
-// True if the record `to` may follow `from`: their ballots let each majority of `from` intersect
-// each majority of `to`. Checks only the rules about ballots.
+// True if the configuration `to` may follow `from` in the log. That is safe only if each majority
+// of `from` shares a voter with each majority of `to`. The function checks only the rules about
+// ballots.
 bool may_follow(const Configuration& from, const Configuration& to, const BallotVerdict& verdict);
 
 }  // namespace varve

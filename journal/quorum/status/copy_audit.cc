@@ -97,7 +97,8 @@ Task<Result<std::string>> search_lost_copies(Seams seams, JournalIdentity journa
   Tasks questions;
   for (const std::string& address : voters)
     questions.add(census.count(address, ask_for_copy(seams, journal, address)));
-  // When half of the voters have their copies, a node that hangs cannot change the result.
+  // Stop waiting when half of the voters have their copies. The journal is not lost then, whatever
+  // the other nodes answer.
   while (census.pending > 0 && 2 * census.present < voters.size()) co_await census.changed.wait();
   co_return census.finding(journal.name, voters.size() / 2);
 }

@@ -46,8 +46,9 @@ class MemberTracker {
 
   // The highest txid that a node has reported as committed.
   TxId committed() const { return committed_; }
-  // The journal's current address: the newest members, followed by the given nodes that no
-  // configuration has named, such as an alias of a member. It has the namespace once that is known.
+  // Returns the journal's current address. It lists the newest members, and then each of the
+  // caller's nodes that no configuration has named, such as an alias of a member. The address has
+  // the namespace once the tracker knows it.
   JournalUrl url() const;
 
  private:
@@ -63,7 +64,7 @@ class MemberTracker {
   // The addresses of the members; empty before an answer.
   std::vector<std::string> members_;
   std::set<std::string> named_;  // all addresses that any configuration has named
-  TxId committed_;               // see committed()
+  TxId committed_;               // the highest committed txid that a node has reported
   bool asks_ = false;            // ask_for_ever() runs
   std::map<std::string, kj::Own<NodeConnection>> connections_;  // by address; null after a failure
   Tasks tasks_;                                                 // destroyed first

@@ -141,9 +141,10 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
                      kStartTheOtherCopy);
 }
 
-// A copy that runs alone stores the record that restores the pair before the other copy can win a
-// ballot (R60). So if both logs say that their copy runs alone, the logs have diverged, unless a
-// disk was restored from an older state.
+// Two copies never run alone at the same time in a healthy pair: a copy can win a new ballot only
+// after its partner's log has stopped saying that the partner runs alone (R60). So if both logs say
+// that their copy runs alone, either the logs have diverged, or somebody has put an outdated disk
+// back.
 std::optional<std::string> Redundancy::split_brain() const {
   if (alone.size() < 2) return std::nullopt;
   const auto history = [](const LoneCopy& copy) {

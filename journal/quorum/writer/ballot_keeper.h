@@ -1,8 +1,8 @@
 // The writer's side of a pair with an arbiter. Every 50 ms the keeper compares the progress of the
-// two voters. When one keeps up and the other is away, the keeper asks the arbiter to let the first
-// continue alone (R58). The keeper also frames the configuration records that obey a verdict,
-// replace a missing ballot, or give a pair its ballot (R64). The first ballot waits until all
-// members and replicas can read it (R66).
+// two voters. When one voter keeps up and the other is unreachable, the keeper asks the arbiter to
+// let the first voter continue alone (R58). The keeper also appends the configuration records that
+// apply a verdict, replace a missing ballot, or give a pair its first ballot (R64). The first
+// ballot is added only when the releases of all members and replicas understand ballots (R66).
 //
 // Threads: the event loop's.
 // Times:   a lag counts only the time in which this process runs. So a writer that was suspended
@@ -47,7 +47,8 @@ class BallotKeeper {
   bool could_go_alone(TxId txid) const;
 
  private:
-  // Measures how long one voter has stayed below `mark`, a point that the other voter had reached.
+  // Measures how long one voter has lagged. `mark` is a position that the other voter had reached,
+  // and the time counts until this voter reaches that position too.
   struct Lag {
     std::uint64_t mark = 0;            // a txid, or the time of a heartbeat
     std::chrono::nanoseconds time{0};  // how long the voter has stayed below `mark`
