@@ -16,12 +16,13 @@ constexpr std::uint64_t kInlineBytesMax = 64U << 10;
 // writer seals those frames while the disk works.
 constexpr std::uint64_t kAheadBytesMax = 8U << 20;
 // A partial frame waits while this many frames are in flight. That happens only when the disks are
-// slow, or the nodes are away.
+// slow, or the nodes do not answer.
 constexpr std::uint64_t kFramesInFlightMax = 64;
 constexpr std::chrono::seconds kChecksumInterval{1};
 
-// Wraps the completions of a refused batch. While the returned flag is true, each completion gets
-// kBusy instead of its refusal, because another replica may lead by now.
+// Wraps the completions of a refused batch, and returns a flag that means "another replica may lead
+// by now". The flag starts as true. If it is still true when a completion is called, the completion
+// gets kBusy instead of its refusal, and the client submits the transaction again.
 std::shared_ptr<bool> doubt_of(SubmitQueue::Batch& batch) {
   const auto doubt = std::make_shared<bool>(true);
   for (UserCompletion& done : std::exchange(batch.completions, {}))
@@ -41,8 +42,9 @@ void CommitPipeline::begin(JournalWriter& writer) {
   appends_.add(keep_logging_checksums());
 }
 
-// Logs the state's checksums regularly. The first such record of a term also proves that the term
-// has served, and no repeated request is answered before that record (R154).
+// Logs the state's checksums regularly. The first such record of a term also shows that this leader
+// has applied the transactions of earlier terms, so no successor will skip one of them (R154). The
+// answer to a repeated request may tell of such a transaction, so it waits for that record.
 Task<void> CommitPipeline::keep_logging_checksums() {
   while (!has_ended_checksums_) {
     log_checksums_if_due();
@@ -59,15 +61,17 @@ void CommitPipeline::log_checksums_if_due() {
 void CommitPipeline::log_checksums() {
   if (stopped_ || logs_checksums_ || !state_.is_good()) return;
   was_framed_idle_ = idle();
-  // A full journal refuses the record, and the next interval brings another attempt.
+  // Nobody waits for the result. If a full journal refuses the record, keep_logging_checksums()
+  // tries again after kChecksumInterval.
   auto dropped =
       frame_record(FrameKind::kChecksums, encode(state_.checksums().next_record(was_framed_idle_)));
 }
 
-// The build is the id of the leader's executable, and each record of checksums carries that id. A
-// replica needs the id to decide what to do when apply() fails (R154, R170). A replica may begin to
-// read at an image, so the leader logs such a record before the first transaction of its term, and
-// again after each image. Build 0 means unknown, and needs no record.
+// Makes sure that the log names the leader's build, the id of its executable. Each record of
+// checksums carries that id. A replica compares the id with its own build to decide what to do when
+// apply() fails (R154, R170). The leader logs such a record before the first transaction of its
+// term. It logs another after each image, because a replica that starts from the image reads no
+// earlier record. Build 0 means unknown, and needs no record.
 void CommitPipeline::name_build() {
   if (!has_named_build_ && state_.program().build() != 0) log_checksums();
 }
@@ -84,8 +88,9 @@ void CommitPipeline::end_checksums() {
 
 void CommitPipeline::log_last_checksums() {
   CHECK(has_ended_checksums_);
-  // A record in flight does not cover the transactions that were applied after it was framed. So
-  // log another record then.
+  // A record of checksums may still be in flight. If the pipeline was busy when it framed that
+  // record, the record does not cover the last transactions. Clear the flag then, so that a second
+  // record can be logged.
   if (!was_framed_idle_) logs_checksums_ = false;
   log_checksums_if_due();
 }
@@ -129,7 +134,9 @@ void CommitPipeline::take_frames(bool partial) {
   // until the whole log is applied (R119).
   const std::size_t soon = state_.cost().soon_applied();
   queue_.soon_applied.store(soon, std::memory_order_relaxed);
-  const bool pauses = marks_waiting_ > 0 || apply_.needs_pause();  // for a mark or a skip (R155)
+  // Take no frames while a checkpoint mark waits for the pipeline to become idle, or while a freeze
+  // waits for a skip record (R155). New transactions would prolong that wait.
+  const bool pauses = marks_waiting_ > 0 || apply_.needs_pause();
   while ((in_flight_ == 0 || in_flight_bytes_ < kAheadBytesMax) &&
          ((unapplied_ < soon && !pauses) || stopped_)) {
     auto batch =
@@ -160,9 +167,11 @@ bool CommitPipeline::partial_frame_may_go() {
 
 void CommitPipeline::append(SubmitQueue::Batch batch) {
   if (!repeats_.filter(batch)) {
-    // The filter has refused the whole batch, but this leader may be deposed. A newer leader may
-    // have committed a refused number, or the missing numbers before it. So the refusal and the
-    // queue wait until the journal has said who leads (R89).
+    // The filter has left nothing to append. `batch.numbered` lists the exactly-once requests that
+    // it has refused, for example after a gap in a client's request numbers. Those refusals may be
+    // wrong if this leader is deposed: a newer leader may have committed the request, or the
+    // missing ones before it. So ask the journal whether its log ends in a newer epoch. The
+    // refusals and the queue wait for the answer (R89).
     if (!batch.numbered.empty()) {
       ++in_flight_;
       appends_.add(
@@ -208,8 +217,8 @@ kj::Promise<Result<TxId>> CommitPipeline::append_record(FrameKind kind, std::str
 }
 
 // Appends a checkpoint mark once the pipeline is idle. Otherwise a transaction in flight could
-// fail, and its skip record would come after the mark. No start could use the image of such a mark
-// (R155).
+// fail, and the mark would lie between that transaction and its skip record. A replica cannot start
+// from an image that was made between those two (R155).
 Task<Result<TxId>> CommitPipeline::append_mark(std::string body) {
   ++marks_waiting_;
   while (!idle()) co_await became_idle_.wait();
@@ -230,7 +239,8 @@ kj::Promise<Result<TxId>> CommitPipeline::append_skip(const Skip& skip) {
 }
 
 // Appends a skip record, and tries again when the disk is full. A full disk refuses all frames of
-// one write, but a record that is written alone may use the reserved space.
+// one write, so the record may have failed together with transactions. The next attempt may write
+// the record alone, and it may then use the disk's reserved space.
 Task<Result<TxId>> CommitPipeline::insist_on_skip(std::string body) {
   constexpr int kAttempts = 3;
   for (int attempt = 1;; ++attempt) {
@@ -261,7 +271,8 @@ kj::Promise<Result<TxId>> CommitPipeline::frame_record(FrameKind kind, std::stri
     if (!is_harmless) return on_appended(std::move(frame), {}, 0);
     --in_flight_;
     pass_own_records();
-    pump();  // transactions may have waited for the record
+    // The record is no longer in flight, so transactions that waited behind it may go now.
+    pump();
   };
   appends_.add(in_order(writer_->append_control(kind, std::move(body)))
                    .then([on_end, done = kj::mv(paf.fulfiller)](Result<FramePtr>&& frame) mutable {
@@ -275,7 +286,9 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
   --in_flight_;
   in_flight_bytes_ -= bytes;
   if (frame) {
-    if (!completions.empty()) refusal_.reset();  // a full journal may still take a record
+    // Only a committed transaction shows that there is space again. A full journal may still accept
+    // a control record.
+    if (!completions.empty()) refusal_.reset();
     ++counters_.frames;
     counters_.frame_transactions += completions.size();
     counters_.frame_bytes += (*frame)->header().frame_bytes();
@@ -298,7 +311,9 @@ void CommitPipeline::on_appended(Result<FramePtr>&& frame,
     queue_.break_line(error.within("not appended, since one submitted before it was refused"));
   else
     listener_.end(error);
-  pass_own_records();  // the refusal may have waited for a record of the writer
+  // The writer may have committed a record of its own while the failed append was in flight. The
+  // state could not advance over that record then, so try again now (R76).
+  pass_own_records();
   pump();
 }
 
@@ -330,8 +345,9 @@ void CommitPipeline::check_invariants() const {
   CHECK(!has_ended_checksums_ || !confirms_at_once_);
 }
 
-// The completions of this slice may have submitted more transactions. On a long link only full
-// frames are sent now, so that the remaining transactions share one frame.
+// Called when a slice, a part of a frame's transactions, has been applied. Their completions may
+// have submitted more transactions. If the journal is reached over a network, only full frames are
+// sent now. The other new transactions wait, and share a frame with those of the later slices.
 void CommitPipeline::on_slice() {
   take_frames(!config_.is_far_away());
 }

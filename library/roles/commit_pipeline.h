@@ -2,14 +2,15 @@
 //
 //   SubmitQueue -> JournalWriter (frame, sync, commit) -> ApplyQueue -> completion
 //
-// A frame is taken when the journal would be idle, so all transactions that arrive during one sync
-// share the next one, and no timer is needed. Full frames are sealed ahead, while the disk works.
+// The pipeline takes the next frame from the queue when the journal would otherwise be idle. So all
+// transactions that arrive during one sync share the next sync, and no timer is needed. A full
+// frame goes to the writer earlier, and the writer seals it while the disk works.
 //
 // Owns:      the frames from the queue to their completions.
 // Threads:   the event loop's.
 // Errors:    when the disk is full, the pipeline refuses that frame and all transactions that wait
-//            after it; see SubmitQueue::break_line(). Each other failure of an append, and an
-//            apply() that cannot be skipped, goes to the listener.
+//            after it, so the log has no holes (R48). Any other failure of an append ends the
+//            term through Listener::end(). So does a failed transaction that cannot be skipped.
 // Invariant: applied <= committed <= framed. Completions fire in the order of submission, also
 //            those of refused transactions.
 #pragma once
@@ -43,8 +44,10 @@ class CommitPipeline final : private ApplyQueue::Listener {
     virtual void on_broken() = 0;
     // Asks the journal where its log ends now, as Journal::newest_end() does.
     virtual kj::Promise<Result<LogPosition>> newest_end() = 0;
-    // The pipeline passes the next three calls of ApplyQueue::Listener on unchanged.
+    // True if a live standby has applied `txid`, at which this leader's apply() has failed (R172).
     virtual kj::Promise<bool> has_standby_applied(TxId txid) = 0;
+    // True if the program reads views of the state. The pipeline then calls publish_view() before
+    // it calls completions, so that a submitter can read its own write (R160).
     virtual bool has_viewers() const = 0;
     virtual void publish_view() = 0;
 
@@ -73,8 +76,9 @@ class CommitPipeline final : private ApplyQueue::Listener {
   // transaction (R156). That record proves that the leader has applied the transaction, and a
   // standby with another build of the program waits for that proof (R170).
   void confirm_at_once(bool is_wanted);
-  // Call when the term ends. From then on no answer waits for a record of checksums, because the
-  // nodes may be gone.
+  // Call when the term ends. Stops the regular records of checksums. From then on idle() ignores
+  // such a record in flight. The last refusals wait for idle(), and the record might never commit,
+  // because the nodes may be gone.
   void end_checksums();
   // Appends a last record of checksums, which proves that the leader has applied the term's last
   // transactions.
@@ -143,21 +147,23 @@ class CommitPipeline final : private ApplyQueue::Listener {
   // The last refusal of an append for lack of space; nullopt once a transaction has committed
   // again.
   std::optional<AppendFacts::Refusal> refusal_;
-  // The appends that have not ended. A question to the journal that holds up the queue counts as an
-  // append (R89).
+  // The appends that have not ended. A pending call of Listener::newest_end() counts as an append,
+  // so that the refusal of a batch waits for the answer (R89).
   std::uint64_t in_flight_ = 0;
-  // The skips and records of checksums among those appends. No transaction waits for such a record.
+  // How many of those appends are skip records or records of checksums. These records do not delay
+  // the next frame of transactions.
   std::uint64_t side_records_ = 0;
   bool logs_checksums_ = false;  // a record of checksums is framed, and not yet applied
-  // The pipeline was idle when it framed that record, so the record covers each earlier
-  // transaction.
+  // The pipeline was idle when it framed the newest record of checksums, so that record covers each
+  // earlier transaction.
   bool was_framed_idle_ = false;
   bool has_ended_checksums_ = false;  // end_checksums() was called
   bool confirms_at_once_ = false;     // log the checksums after each transaction
-  // A record of checksums has named the leader's build in this term, and after the last image.
+  // True if a record of checksums was framed in this term, and after the last freeze for an image.
+  // That record tells the other replicas the leader's build.
   bool has_named_build_ = false;
   unsigned marks_waiting_ = 0;         // the checkpoint marks that wait until idle() is true
-  Signal became_idle_;                 // wakes those marks
+  Signal became_idle_;                 // wakes the waiting marks
   std::uint64_t in_flight_bytes_ = 0;  // the bytes of the transactions in flight
   std::uint64_t unapplied_ = 0;        // the transactions in flight or in apply_
   // When the newest frame of transactions was appended.
@@ -166,7 +172,7 @@ class CommitPipeline final : private ApplyQueue::Listener {
   bool gap_is_timed_ = false;
   bool pumping_ = false;  // take_frames() runs, and must not be entered again
   bool stopped_ = false;  // stop() was called
-  Status counters_;       // only its counts of frames are used
+  Status counters_;       // holds the counts of frames for report()
   Tasks appends_;         // destroyed first
 };
 

@@ -1,5 +1,5 @@
-// Logs each change of the leader, as a replica sees it. A replica needs this class only if its host
-// has no journal node, which would log the change.
+// Writes a log line for each change of the leader, as a replica sees it. A journal node writes such
+// lines too, so a replica needs this class only if its host has no node.
 //
 // Threads: the event loop's.
 #pragma once
@@ -18,8 +18,9 @@ namespace varve {
 
 class FailoverLog {
  public:
-  // Call regularly. `leader` is the active replica of the newest term. The reports may still list
-  // that replica for a while after its death.
+  // Call regularly. `leader` is the active replica of the newest term, according to the replicas'
+  // reports. A dead leader may stay in those reports for a while. So `nobody_writes`, which says
+  // that the journal has no live writer, also counts as the loss of the leader.
   void look(Seams seams, const std::optional<wire::ReplicaInfo>& leader, bool nobody_writes) {
     const std::chrono::nanoseconds now = seams.clock.now();
     if (leader && leader->epoch > term_) {

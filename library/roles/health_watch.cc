@@ -12,8 +12,8 @@
 namespace varve {
 namespace {
 
-// The watch logs the end of a problem only after this time, because a value may cross its threshold
-// again and again.
+// The watch logs the end of a problem only when the problem has been absent for this long.
+// Otherwise a value that hovers around its threshold would flood the log.
 constexpr std::chrono::seconds kFindingEndsAfter{10};
 
 std::string_view end_of_finding(HealthFinding::Kind kind) {
@@ -34,8 +34,8 @@ std::string_view end_of_finding(HealthFinding::Kind kind) {
 
 }  // namespace
 
-// The measurement has a task of its own. A hung disk blocks the meter, and the other task must then
-// still report the stalled appends.
+// Measuring and checking are separate tasks. A hung disk blocks keep_measuring(), and
+// keep_looking() must then still report the stalled appends.
 void HealthWatch::begin() {
   if (!meter_) return;
   tasks_.add(keep_looking());
@@ -87,8 +87,9 @@ void HealthWatch::log_changes() {
   for (const HealthFinding& finding : judge_health(health_)) {
     if (logged_.insert_or_assign(finding.kind, now).second)
       seams_.log(LogLevel::kWarning, fmt::format("health: {}; {}", finding.text, finding.advice));
-    // Forget "nearly full" when the disk is full. Otherwise the log would say later that the disk
-    // has space again.
+    // A disk that becomes full is no longer reported as "nearly full". Forget that problem
+    // silently. Otherwise the loop below would log its end, and say that the disk has enough room
+    // again.
     if (finding.kind == Kind::kDiskFull) logged_.erase(Kind::kDiskNearlyFull);
   }
   for (const Kind kind : HealthFinding::kKinds) {

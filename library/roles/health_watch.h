@@ -47,8 +47,10 @@ class HealthWatch {
   // What the replica knows of its own writes. The meter is not needed for these facts.
   struct Facts {
     AppendFacts appends{};
-    std::string failure_to_lead{};  // why nobody writes; empty: this replica knows no such reason
-    std::uint64_t image_bytes = 0;  // of the newest image; 0: unknown
+    // The disk error that has kept this replica from leading. Empty if there was none, or if a
+    // replica has led since.
+    std::string failure_to_lead{};
+    std::uint64_t image_bytes = 0;  // the size of the newest image; 0: unknown
   };
 
   static constexpr std::chrono::seconds kInterval{1};
@@ -57,9 +59,9 @@ class HealthWatch {
   // alarm.
   static constexpr unsigned kStalledLooks = 10;
   static constexpr unsigned kLeaderlessLooks = 3;
-  // How long a store's refusal of a write counts as a problem. Only another write could show that
-  // the store's quota has space again, and a load balancer sends no write to a replica that is not
-  // ready.
+  // How long a write that a store has refused for its quota counts as a problem. The problem must
+  // expire by itself. Only a successful write could show that the store has space again, but the
+  // problem makes the replica not ready, and a load balancer then sends it no writes.
   static constexpr std::chrono::seconds kRefusalCountsFor{30};
 
   HealthWatch(Seams seams, HostMeter meter, std::function<Facts()> facts)

@@ -29,14 +29,16 @@ void LeaderCheckpoints::begin(ApplyQueue& applier, const RecoveredState& recover
   if (hot && last > images_.newest().txid) tasks_.add(confirm_mark(last));
   if (state_.wants_image_after() <= last) return;
   // The log has a skip or an upgrade after the last image. Make an image now, so that no later
-  // start replays the skipped transaction or the old version. The promise is dropped, because
-  // keeping it would let the checkpoint outlive its checkpointer.
+  // start replays the skipped transaction or the old version. The checkpoint continues in the
+  // background without the returned promise. A promise that was kept could outlive the
+  // checkpointer.
   auto joined = checkpointer_->run();
 }
 
-// Asks a standby to make the image. But the leader itself makes an image for which a failed standby
-// waits. Another standby may fail at the same transaction, and the failed standby cannot compare
-// its state.
+// Asks a standby to make the image. The error kNotFound makes the Checkpointer write the image on
+// the leader instead. This function returns that error while supply_image() runs, that is, while a
+// standby is stuck at a transaction and waits for an image (R171). The other standbys could get
+// stuck at the same transaction, so none of them is asked.
 kj::Promise<Result<SavedImage>> LeaderCheckpoints::make_elsewhere() {
   if (!is_supplying_) return standby_images_.make();
   return Result<SavedImage>(fail(ErrorCode::kNotFound, "a standby waits for this image"));
@@ -59,9 +61,10 @@ void LeaderCheckpoints::hear(const std::vector<wire::ReplicaInfo>& others) {
   tasks_.add(marker_(CheckpointMark()).ignoreResult());
 }
 
-// Makes an image of at least the txid `least`, for a standby that cannot apply that transaction.
-// Two builds may disagree about every transaction. So a pause follows, and the leader spends at
-// most half of its time on such images.
+// Makes an image at or above the txid `least`, for a standby that cannot apply that transaction. A
+// standby with another build may fail at every transaction, and ask for one image after another. So
+// the function then pauses for as long as the image took, and the leader spends at most half of its
+// time on such images.
 Task<void> LeaderCheckpoints::supply_image(TxId least) {
   constexpr std::chrono::nanoseconds kPauseMin = std::chrono::milliseconds(200);
   CHECK(!is_supplying_, least.value);
@@ -80,8 +83,8 @@ void LeaderCheckpoints::count_from(TxId image) {
 }
 
 // Checks in the background that the image of `mark` exists, because the earlier term may have ended
-// before it made that image. If the image is missing, the next checkpoint is due by the last real
-// image.
+// before it made that image. begin() has assumed that the image exists. If it is missing, the
+// checkpointer counts the log's growth from the newest existing image instead.
 Task<void> LeaderCheckpoints::confirm_mark(TxId mark) {
   Result<TxId> newest;
   do {
@@ -145,8 +148,8 @@ Task<Result<TxId>> LeaderCheckpoints::see_to_image_of_version() {
   co_return TxId{0};
 }
 
-// This function takes the probe out of its field, because a failure of apply() may call stop()
-// meanwhile, and stop() would destroy the probe.
+// Moves the probe from probe_ into a local variable. While this function waits, a failure of
+// apply() may call stop(), which would destroy a probe that is still in probe_.
 Task<Result<void>> LeaderCheckpoints::before_stop() {
   kj::Own<ImageProbe> probe = kj::mv(probe_);
   if (probe.get() == nullptr) co_return ok();
@@ -183,8 +186,9 @@ std::vector<BackgroundWork> LeaderCheckpoints::background() const {
     if (work.image_is_lost && work.problem.empty()) work.problem = probe_->loss();
     if (work.image_is_lost) work.state = BackgroundWork::State::kFailing;
     std::vector<BackgroundWork> all = all_work(std::move(work), config_, &journal_);
-    // Report an overdue backup here. A backup that runs in another process appears in the status
-    // and the alerts only in this way (R131).
+    // Add the checkpointer's warning about an overdue backup to the backup's entry. If the backup
+    // runs in another process, this warning is the only trace of it in the status and the alerts
+    // (R131).
     BackgroundWork& backup =
         *std::ranges::find(all, BackgroundWork::Kind::kBackup, &BackgroundWork::kind);
     if (const std::string overdue = checkpointer_->backup_problem(); !overdue.empty()) {

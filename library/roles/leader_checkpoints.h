@@ -42,24 +42,26 @@ class LeaderCheckpoints {
   // as a standby. `last_mark` is the txid of the last checkpoint mark that the standby saw.
   void begin(ApplyQueue& applier, const RecoveredState& recovered, bool hot, TxId last_mark);
   void on_applied(const FrameHeader& frame);
-  // Reads the reports of the other replicas. If a standby has failed at a transaction, that standby
-  // may wait for a newer image or for a comparison of the states. This call begins that work
-  // (R171).
+  // Serves the requests in the reports of the other replicas (R171). A standby that cannot apply a
+  // transaction asks for an image that contains the transaction. A standby whose checksums differ
+  // from the leader's asks for a checkpoint mark, at which all replicas compare their states.
   void hear(const std::vector<wire::ReplicaInfo>& others);
 
-  // Makes a checkpoint that the program has asked for. The image has each transaction that is
-  // applied now.
+  // Makes a checkpoint that the program has asked for. If a checkpoint is running, the call returns
+  // the result of that checkpoint, whose image may lack the newest transactions.
   kj::Promise<Result<TxId>> run();
-  // As run(), but never joins a checkpoint that has already begun; see Checkpointer::run_next().
+  // As run(), but always makes a new checkpoint. If a checkpoint is running, the new one begins
+  // after it.
   kj::Promise<Result<TxId>> run_next();
   // As run_next(), for `varve ha checkpoint`. The result describes what was done, in lines for the
   // operator.
   Task<Result<std::string>> run_and_describe();
-  // Implements the function of this name in ProgramUpgrade::Log.
+  // Makes sure that a node or the store has an image of the active program version (R85). Returns
+  // the txid of a new image, or 0 if a suitable image existed already.
   Task<Result<TxId>> see_to_image_of_version();
 
-  // Call before a clean stop. Replaces a corrupt image if no other host has the state; see
-  // ImageProbe::before_stop().
+  // Call before a clean stop. If the image is known to be corrupt and no other host has the state,
+  // this call writes a new image. An error means that the next start would fail.
   Task<Result<void>> before_stop();
   void refuse_more() { closing_ = true; }
   // Begins no more checkpoints, and resolves when the current one has ended.

@@ -33,7 +33,7 @@ struct LeaderConfig {
   CheckpointPolicy checkpoint;
   std::size_t image_chunk_bytes = 1U << 20;
   // A frame of at least this many bytes is sent while others are in flight, also when it is not
-  // full. The default suits a local disk, where a round trip costs nothing.
+  // full. The default turns this off, which suits a local disk: there is no network delay to hide.
   std::uint64_t ahead_bytes = UINT64_MAX;
   ApplyOptions apply;
   TxId skip;  // Options::skip_transaction; 0: skip nothing
@@ -50,10 +50,11 @@ struct LeaderConfig {
   // True if the replica is an Engine. An Engine leads for one term and never follows. It publishes
   // no view, and makes its images itself.
   bool is_engine = false;
-  // True if a journal node runs in this process. A transaction at which apply() fails then does not
-  // fail the start, because the node would end with the process.
+  // True if a journal node runs in this process. The process then stays up when apply() fails
+  // during the start. An exit would stop the node too, and an operator needs that node to commit a
+  // skip record (R87).
   bool has_node_beside = false;
-  // The journal is in this process's directory; see KindTraits.
+  // True if the journal is a local directory that only one process can lock, as with file://.
   bool has_own_directory = false;
   HostMeter meter;  // empty: the replica reports no disks and no memory
 
@@ -71,16 +72,19 @@ class LeaderOwner {
   virtual std::optional<KnownReplicas> replicas_of_last_day() const = 0;
   // Returns 0 if the journal has no elections.
   virtual std::chrono::nanoseconds election_timeout() const = 0;
-  // The leader extends the leases of its clients while an overloaded replica delays their renewals
-  // (R107). call_load() returns those delays, as the replicas have reported them. wait_cause()
-  // describes the cause of the delay at this replica, for the status.
+  // Returns how long the calls of clients are waiting at this replica and at the standbys, and how
+  // many calls were turned away. A client renews its lease with such a call. So the leader extends
+  // the clients' leases while overload delays the calls (R107).
   virtual CallLoad call_load() const = 0;
+  // Describes why calls have recently waited at this replica. The text is for the status.
   virtual std::string wait_cause() const = 0;
-  // Adds the replica's own fields to `claim` before the leader campaigns. The leader keeps the
-  // result during the campaign; see ReplicaLinks::stand().
+  // Called when the leader begins its campaign. Fills in the fields of `claim` that only the
+  // replica knows. Returns a handle, which may be null. The replica counts as a candidate until the
+  // leader drops that handle.
   virtual std::shared_ptr<const void> on_claim(WriterClaim& claim) = 0;
 
-  // The leader passes these two calls of ApplyQueue::Listener on unchanged.
+  // True if the program reads views of the state. The leader then calls publish_view() before it
+  // calls completions, so that a submitter can read its own write (R160).
   virtual bool has_viewers() const { return false; }
   virtual void publish_view() {}
 
@@ -98,14 +102,16 @@ class LeaderOwner {
 // The facts with which one term begins.
 struct TermStart {
   LeaderOwner* owner = nullptr;  // outlives the leader; never null at Leader::open()
-  bool force = true;             // fence a live writer too; see WriterClaim
-  // True for a stalled standby. That standby first applies all that is known to be committed, and
-  // only then fences the old leader (R90).
+  // True: take over even while another writer is alive, and fence that writer.
+  bool force = true;
+  // True if the candidate is a stalled standby: it knows of committed transactions, and has applied
+  // none for a while. It then applies those transactions before it fences the old leader (R90).
   bool catches_up_first = false;
   // Without `force`, the candidate gives up after this time without progress (R91); 0: never.
   std::chrono::nanoseconds stall_time{0};
   TxId last_mark;  // the last checkpoint mark of an earlier term; 0: none
-  // Resolves when the journal's files are lost; see OpenedJournal. The function may be empty.
+  // Resolves when the journal has lost data that the next start needs. The function is empty for a
+  // quorum, whose nodes watch their own files.
   std::function<kj::Promise<Error>(bool leads)> until_lost;
   std::shared_ptr<StateRescue> rescue;  // null: the state is not saved when the journal is lost
 };

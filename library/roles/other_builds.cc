@@ -95,7 +95,9 @@ Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOw
       co_await opening.exclusiveJoin(seams.clock.after(kSuccessorTimeout).then([] {
         return Result<OpenedJournal>(fail(ErrorCode::kIo, "the journal does not answer"));
       }));
-  // The other builds may be unable to continue without this image, so SIGTERM waits for it.
+  // The replicas of other builds may be unable to continue without this image. While the counter
+  // last_images() is above zero, the process waits beyond its deadline for a stop after SIGTERM
+  // (R177).
   ++*state.last_images();
   const auto counted = kj::defer([count = state.last_images()] { --*count; });
   Result<void> delivered = opened ? ok() : Result<void>(fail(opened.error()));

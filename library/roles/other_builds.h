@@ -29,9 +29,10 @@ Task<bool> has_live_replica_applied(Clock& clock, const LeaderOwner& owner, std:
 Task<bool> has_anybody_applied(Clock& clock, const LeaderOwner& owner, std::uint64_t build,
                                TxId txid);
 
-// Call when the replica closes. This replica may be the last whose build can apply the log. So the
-// function waits until another replica has reached this state, and makes an image if the other
-// replicas need an image for that.
+// Call when the replica closes. The remaining replicas may all have another build, which may fail
+// at a transaction that this replica has applied. So the function waits until another replica can
+// continue from this state. If none can within 2 s, or one asks for an image, the function makes an
+// image of this state for them (R171).
 // Precondition: the state is good and readable, and nothing is applied any more.
 Task<void> pass_state_on(Seams seams, const LeaderConfig& config, const LeaderOwner& owner,
                          LiveState& state, std::function<Task<Result<OpenedJournal>>()> open);

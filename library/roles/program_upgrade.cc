@@ -37,7 +37,8 @@ SchemaInfo ProgramUpgrade::schema_to_claim() const {
   return is_own ? program_.own_for_segments() : program_.in_force().info;
 }
 
-// Ignores the replicas that are away, because only live replicas compare their states.
+// Passes force = true to ignore the replicas that are not live. Only live replicas compare their
+// states at a mark.
 bool ProgramUpgrade::marks_clear_residue() const {
   return program_.residue().clears() && all_can_clear_residue(true);
 }
@@ -64,8 +65,9 @@ Task<Result<void>> ProgramUpgrade::clear_residue(bool force) {
 }
 
 Task<Result<void>> ProgramUpgrade::begin(std::uint32_t level) {
-  // The writer of a quorum has already raised the feature version of the configuration. The record
-  // that changes the rules must come after that step (R46).
+  // An older log is raised to feature version 6 in two steps: first the configuration, then a
+  // record in the log (R46). On a quorum the writer has already taken the first step. This is the
+  // second.
   CO_TRY(co_await log_.begin_new_rules());
   level_ = std::max(level, kBaseLevel);
   CO_TRY(co_await log_level());  // completes a raise_level() that was interrupted
@@ -130,8 +132,9 @@ Result<void> ProgramUpgrade::check_all_can_follow(bool force) const {
               fmt::format("not all replicas could follow: {}", fmt::join(behind, "; ")));
 }
 
-// Activates the program's schema. The writer gets the schema before the submit queue's gate does,
-// so that each submission that passes the new gate goes into the new segment.
+// Activates the program's schema. The submit queue's gate refuses transactions that do not fit the
+// active schema. The writer gets the new schema first, which makes it begin a new segment. Only
+// then does the gate change, so no transaction of the new schema goes into an old segment.
 void ProgramUpgrade::put_schema_in_force() {
   CHECK(program_.version() == program_.versions().newest, program_.version());
   log_.writer().set_schema(program_.own().info);
@@ -186,9 +189,9 @@ Task<Result<std::string>> ProgramUpgrade::finalize(bool force) {
   co_return of_program + (of_program.empty() || of_level->empty() ? "" : "\n") + *of_level;
 }
 
-// Commits the record of the feature version level_, at which the rules of that version begin
-// (R151). A journal without nodes never raises its configuration, so there only this record stops
-// an older release.
+// Commits a FeatureVersion record for level_, unless the log has that version already. The rules of
+// the version apply from that record on (R151). A journal without nodes does not raise the version
+// in its configuration. In such a journal, only this record keeps an older release from reading on.
 Task<Result<void>> ProgramUpgrade::log_level() {
   if (std::max(program_.facts().level(), kBaseLevel) >= level_) co_return ok();
   CO_TRY(co_await log_.apply_record(FrameKind::kFeatureVersion, encode(FeatureVersion{level_})));

@@ -1,11 +1,12 @@
 // Upgrades the log to the leader's program, once each replica that was seen within the last day can
-// follow. There are two kinds of upgrade. A new schema becomes active automatically, in a new
-// segment (protocol R83). A new program version becomes active only when an operator calls
+// read the upgraded log. There are two kinds of upgrade. A new schema becomes active automatically,
+// in a new segment (protocol R83). A new program version becomes active only when an operator calls
 // finalize(), which commits a ProgramVersion record and makes an image before and after that record
 // (R85). A log without transactions gets the newest version at once.
 //
 // Threads:   the event loop's.
-// Errors:    kRefused names the replicas or nodes that could not follow. Nothing has changed then.
+// Errors:    kRefused names the replicas or nodes that could not read the upgraded log. The
+//            earlier steps of the same finalize() stay in effect.
 // Invariant: a submission fits the schema of the segment that it goes into.
 #pragma once
 
@@ -45,8 +46,8 @@ class ProgramUpgrade {
     virtual JournalWriter& writer() = 0;
     // Resolves when the record is committed and applied.
     virtual Task<Result<TxId>> apply_record(FrameKind kind, std::string body) = 0;
-    // Commits the record at which the rules of feature version 6 begin, unless the log already has
-    // that record.
+    // Commits the log's first record of checksums, unless the log already has one. From that record
+    // on, the maps behave by the rules of feature version 6 (R151).
     virtual Task<Result<void>> begin_new_rules() = 0;
     // Makes an image of all that is applied now. Resolves when a node or the store has the image.
     virtual kj::Promise<Result<TxId>> checkpoint_now() = 0;
@@ -70,8 +71,8 @@ class ProgramUpgrade {
   // The schema for the first segment of this writer's term.
   SchemaInfo schema_to_claim() const;
   // True if a checkpoint mark should tell the replicas to clear the residue, which is the bytes
-  // that a union keeps of its former field. That is so only when this state clears the residue, and
-  // all live replicas can do that too (protocol R100).
+  // that a union keeps of its former field. The result is true if the leader's own state already
+  // clears the residue, and all live replicas are able to clear it (protocol R100).
   bool marks_clear_residue() const;
   // Call when the state has reached the end of the log, and before the first submission. `level` is
   // the feature version of the journal's configuration.

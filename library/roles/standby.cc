@@ -53,7 +53,8 @@ Standby::Standby(Seams seams, JournalOpener opener, const Shared& shared)
 Task<void> Standby::keep_following() {
   while (!state_.unlogged()) {
     auto followed = co_await follow_once();
-    if (followed) continue;  // the state is loaded again, or the transaction is tried again
+    // Success means that the next round loads a newer image, or tries the failed transaction again.
+    if (followed) continue;
     if (opened_.journal.get() != nullptr)
       co_await compare_with_log(*opened_.journal, state_, followed.error());
     forget_journal();
@@ -72,8 +73,9 @@ Task<Result<void>> Standby::follow_once() {
   {
     const Turns::Turn turn = co_await roles_.take();
     const Result<void> prepared = co_await prepare();
-    // Record a lost journal before the mutex is released. Otherwise a campaign could find the
-    // journal open, and become its writer (S24).
+    // If the error says that the journal has lost data, rescue_ must know that before the mutex is
+    // released. Otherwise this replica could campaign in between, and become the writer of the
+    // damaged journal (S24).
     if (!prepared) rescue_.hear(prepared.error());
     CO_TRY(prepared);
   }
@@ -148,7 +150,8 @@ Task<Result<void>> Standby::prepare() {
     if (!rescue_.loss()) rescue_.note(*opened_.journal);
     if (opened_.set_others) opened_.set_others([this] { return owner_.others(); });
   }
-  if (config_.is_engine) co_return ok();  // its leader loads the state
+  // An Engine never follows, so Leader::open() loads its state.
+  if (config_.is_engine) co_return ok();
   if (checks_.doubt()) CO_TRY(co_await forget_doubted_state());
   if (!state_.is_forgotten() && state_.position().txid < opened_.journal->start().txid)
     CO_TRY(co_await replace_purged_state());
@@ -162,9 +165,11 @@ Task<Result<void>> Standby::prepare() {
   reporting = nullptr;
   if (begun) state_.end_start();
   // A failure of apply() during the start usually fails the start. The replica stays up in three
-  // cases. Its last process crashed at the transaction, so the operator's tools must be able to
-  // reach the replica (R87). Or the process has a journal node, which a skip needs. Or the replica
-  // can get a newer image from its leader (R171).
+  // cases:
+  // 1. Its last process crashed at the transaction. The operator's tools must be able to reach the
+  // replica (R87).
+  // 2. The process also runs a journal node. An operator needs that node to commit a skip record.
+  // 3. A leader has applied the transaction, so the replica can get a newer image (R171).
   const std::optional<ApplyFailure>& failure = state_.failure();
   const bool stays_up = failure && failure->is_in_apply() &&
                         (failure->cause == ApplyFailure::Cause::kDied || config_.has_node_beside ||
@@ -205,9 +210,9 @@ Task<void> Standby::report_load() {
   }
 }
 
-// Drops a state that differs from the state of the other replicas. This state may have been wrong
-// since the replicas last agreed, so the images since then are set aside too. The journal nodes
-// have other images.
+// Drops a state that differs from the state of the other replicas (R42). The state may have been
+// wrong ever since the last mark at which the replicas agreed. So this host's images above that
+// mark are set aside too. If no older image is left, the standby gets an image from the journal.
 Task<Result<void>> Standby::forget_doubted_state() {
   state_.forget();
   return opened_.images->set_aside_above(checks_.agreed());
@@ -222,7 +227,8 @@ void Standby::note(const Error& problem) {
 }
 
 void Standby::forget_journal() {
-  // Give the rescue the newest members, which may have changed since the journal was opened.
+  // rescue_ asks the journal's members whether they have lost data. Give it the current members,
+  // which may have changed since the journal was opened.
   if (opened_.journal.get() != nullptr && !rescue_.loss()) rescue_.note(*opened_.journal);
   asked_.cancel("the journal is opened again");
   checks_.stop();

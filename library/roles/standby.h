@@ -59,9 +59,10 @@ class StallDetector {
   bool is_stalled_at(TxId applied) const { return is_stalled_ && applied == applied_; }
 
  private:
-  // Updates readable_ from the reports of the other replicas. The newest txid of another replica
-  // does not count yet: if its writer has died, that txid stays unreadable until the next writer
-  // confirms the commit. So a txid counts only once the furthest replica has advanced beyond it.
+  // Updates readable_ from the reports of the other replicas. The highest txid that they have
+  // applied does not count yet. If the writer has died, this standby may be unable to read that
+  // txid until the next writer confirms the commit. So a txid counts only after some replica has
+  // reported a higher one.
   void hear(const std::vector<wire::ReplicaInfo>& others) {
     TxId furthest;
     for (const wire::ReplicaInfo& other : others)
@@ -101,8 +102,9 @@ class Standby {
   // also succeeds when apply() has thrown and the standby must wait for a skip record.
   // Precondition: the caller holds `roles`.
   Task<Result<void>> prepare();
-  // Sets the function that names the nodes whose logs reach beyond a given txid. Each later
-  // follow() uses that function to leave a node that lags.
+  // Sets the function that names the nodes whose logs reach beyond a given txid. From the next
+  // follow() on, the standby uses that function to switch from a node that lags to a node that is
+  // ahead.
   void set_members_ahead(MembersAhead ahead) { ahead_ = std::move(ahead); }
   // Follows the journal until stop().
   void follow() { following_ = run_eagerly(keep_following()); }
@@ -136,7 +138,8 @@ class Standby {
   bool is_stalled() const { return watch_.is_stalled_at(reached()); }
   bool members_are_ahead() const { return ahead_ && !ahead_(state_.applied()).empty(); }
 
-  // These two ask the open journal, as the functions of Journal with the same names do.
+  // outcome() asks the open journal whether the transaction of `ticket` was committed. newest_end()
+  // asks where the log ends now.
   // Errors: kBusy: the journal is not open, or the role has changed.
   kj::Promise<Result<Outcome>> outcome(Ticket ticket);
   kj::Promise<Result<LogPosition>> newest_end();

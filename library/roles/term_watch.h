@@ -15,8 +15,9 @@
 
 namespace varve {
 
-// Resolves when the leader has lacked its lease for `timeout()`, and gives that time. The result of
-// `timeout` may change, and 0 stands for no limit.
+// Resolves when the leader has lacked its lease for `timeout()`, and at least for kLapseMin.
+// Returns the limit that was exceeded. `timeout()` may return another value at each call, and 0
+// means no limit.
 inline Task<std::chrono::nanoseconds> until_lease_is_lost(
     Clock& clock, std::shared_ptr<const ReignHold> hold,
     std::function<std::chrono::nanoseconds()> timeout) {
