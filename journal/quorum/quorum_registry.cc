@@ -19,7 +19,8 @@ namespace varve {
 namespace {
 
 constexpr std::chrono::seconds kRegistryNodeTimeout{5};
-// A call returns when a majority has answered, so the requests to a silent node would pile up.
+// The most requests that may run or wait for one node. all() returns as soon as a majority has
+// answered, so without this limit each call would leave one more request waiting for a silent node.
 constexpr int kRegistryRequestsMax = 3;
 
 class QuorumRegistry final : public BackupRegistry {
@@ -34,7 +35,8 @@ class QuorumRegistry final : public BackupRegistry {
     for (const std::string& address : members) requests_.add(count_answer(address, tally));
     while (tally->pending > 0 && 2 * tally->answered <= members.size())
       co_await tally->changed.wait();
-    // Exactly half is enough, because one node of a pair may continue alone.
+    // Succeed if exactly half of the members have answered. The registry must still work when one
+    // node of a pair is down and the other continues alone.
     if (2 * tally->answered < members.size() || members.empty())
       co_return fail(tally->error.value_or(Error(ErrorCode::kIo, "the journal has no members")));
     co_return known_;
@@ -83,7 +85,7 @@ class QuorumRegistry final : public BackupRegistry {
     const Turns::Turn turn = co_await link.turns.take();
     const bool was_open = link.connection.get() != nullptr;
     Result<wire::Answer> answer = co_await ask(link, address);
-    // The node may have restarted since the last call.
+    // Retry once on a new connection, because the node may have restarted since the last call.
     if (!answer && was_open && answer.error().code() == ErrorCode::kClosed)
       answer = co_await ask(link, address);
     if (!answer) co_return fail(answer.error());

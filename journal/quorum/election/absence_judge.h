@@ -1,8 +1,11 @@
 // Decides when a candidate stops waiting for the other node of a pair, within one attempt. The
-// candidate reports connections, failures and promises to the judge. A voter counts as away when it
-// fails, has an unsound copy, or owes an answer for 1 s; the candidate then asks the arbiter (R58).
-// The candidate also waits briefly for the learner of a sole voter, which may have a higher promise
-// or lineage (R65).
+// candidate reports connections, failures and promises to the judge. A voter counts as away when a
+// request to it fails, when its copy fails is_sound(), or when it owes an answer for 1 s. The
+// candidate then asks the arbiter to let the remaining voter continue alone (R58).
+//
+// While one voter runs alone, its former partner is a learner. The candidate waits briefly for that
+// learner too, because the learner may have promised a higher epoch, or may have the journal in a
+// higher lineage (R65).
 //
 // The judge does no I/O. A wrong judgement only makes the journal run on one copy for a while,
 // because the arbiter decides which voter continues.
@@ -21,7 +24,8 @@
 
 namespace varve {
 
-// Only a copy that is certain of its tail and has no hole may continue alone (R57).
+// True if the copy is sound: no acknowledged frame is missing after its end, and it has no hole,
+// that is, no corrupt frames below its end. Only a sound copy may continue alone (R57).
 inline bool is_sound(const wire::CopyState& state) {
   return state.tail_certain && !state.holed;
 }
@@ -43,7 +47,8 @@ class AbsenceJudge {
   // That query is look_at_any_lineage().
   void note_look(const std::string& address) { looked_at_.insert(address); }
   // Records that a connection or a request to this member has failed. The call is ignored before
-  // note_look(), because the first query may still find a higher lineage, which stops the candidate
+  // note_look(): a member with a higher lineage fails ordinary requests too, and only the first
+  // query reveals that lineage. The candidate must then stop, and not treat the member as away
   // (R65).
   void note_failure(const std::string& address);
   void note_answer(const std::string& address) { failed_.erase(address); }
@@ -61,7 +66,7 @@ class AbsenceJudge {
   bool is_silent(const std::string& address) const;
 
   const Clock& clock_;
-  const VoterProbes* probes_;             // null if the process is no replica
+  const VoterProbes* probes_;             // null if the process is not a replica
   const std::chrono::nanoseconds began_;  // the start of this attempt
   // When the first voter promised.
   std::optional<std::chrono::nanoseconds> first_promise_at_;

@@ -125,9 +125,11 @@ Task<Result<BallotFinding>> Arbiter::look_at(Ballot ballot) {
   co_return co_await read_ballot(*store_, ballot);
 }
 
-// Varve asks an unsafe store for no new verdict, because that store could let both nodes win (S27).
-// A verdict that the store already holds still counts. Otherwise the operator could not move a pair
-// that has lost a node to a safe store.
+// Handles a store that has failed a check with the error `refusal`. If the store is unsafe, it
+// could let both voters win, so it must not decide an open ballot (S27). But a ballot that is
+// already decided there still counts, and this function returns its state. Otherwise a pair that
+// has lost a node could not commit, and the operator could not move the pair to a safe store. In
+// all other cases the function fails.
 Task<Result<BallotFinding>> Arbiter::earlier_verdict(Ballot ballot, Error refusal) {
   if (fitness_.verdict()) co_return fail(std::move(refusal));
   CO_ASSIGN_OR_RETURN(const BallotFinding found, co_await read_ballot(*store_, ballot));
@@ -158,8 +160,9 @@ void Arbiter::note(const Ballot& ballot, const Result<BallotFinding>& found) {
     next.problem = fmt::format("the arbiter {} cannot be used, so each commit needs both nodes: {}",
                                view_.address, found.error().text());
   }
-  // The text of a store's error names an object, and each attempt uses another object. So failure_,
-  // and not a comparison of the texts, decides whether an error is new.
+  // Log each problem only once. The text of a store's error names an object, and that name differs
+  // in each attempt. So comparing texts would make each error look new, and failure_ decides
+  // instead.
   const bool is_new = found ? next.state != view_.state || next.problem != view_.problem
                             : failure_.note(found.error());
   if (found) failure_.clear();
@@ -230,9 +233,9 @@ kj::Promise<Result<Uuid>> Arbiter::make_ballot(const Configuration& pair, Epoch 
                 "making a tie-breaker record at " + view_.address);
 }
 
-// Creates the ballot through a client that never repeats a slow request. A repeated request could
-// arrive late, and create a token again that a winner has already removed. The loser could then win
-// too (R54).
+// Creates the ballot's tokens, one object for each voter (ballot_box.h), through a client that
+// never repeats a slow request. A winner removes the loser's token, so that the loser can never
+// win. A repeated request could arrive late and create that token again (R54).
 Task<Result<void>> Arbiter::create_with_single_requests(Ballot ballot) {
   CO_ASSIGN_OR_RETURN(kj::Own<AsyncStore> store, co_await open_plain_store(seams_, address_));
   co_return co_await create_ballot(*store, ballot);
@@ -254,9 +257,10 @@ void Arbiter::remove_spent(Epoch epoch, TxId record) {
     tasks_.add(sweep(epoch));
 }
 
-// Removes the obsolete ballots. The ballots of later epochs stay, because they belong to later
-// writers. This writer's newest ballots stay too, because a later writer may take over a
-// configuration that names one of them.
+// Removes the obsolete ballots. The high half of a ballot's id is the epoch of its creator. Ballots
+// above `epoch` stay, because they belong to later writers. The ballot that this writer's
+// configuration names stays too, and so does the ballot that this writer has just created. A later
+// writer may inherit a configuration that names either ballot.
 Task<void> Arbiter::sweep(Epoch epoch) {
   const Uuid named = followed().id;
   const Uuid unnamed = unnamed_;

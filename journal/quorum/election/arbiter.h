@@ -8,8 +8,8 @@
 //            for a store that hangs. The polling keeps the store's client connected.
 // Threads:   the event loop's.
 // Errors:    view() has the last error, and each cause is logged once.
-// Invariant: one ballot has at most one winner, and one request at a time runs for each ballot and
-//            disk.
+// Invariant: a ballot has at most one winner. At most one request for a verdict is in flight for
+//            the same ballot and the same voter.
 #pragma once
 
 #include <kj/memory.h>
@@ -50,8 +50,9 @@ class Arbiter {
   // From now on, polls the ballot of this configuration. If the configuration has no ballot, the
   // poll only checks that the store answers.
   void follow(const Configuration& configuration);
-  // As follow(), but for the configuration of this process's writer. That configuration may be
-  // newer than the one that the nodes report, so it takes precedence until end_of_reign().
+  // As follow(), but for the configuration of this process's writer. The writer's configuration may
+  // be newer than the configuration that the nodes report. So the arbiter polls the writer's ballot
+  // until the writer calls end_of_reign(), at the end of its term.
   void follow_writer(const Configuration& configuration);
   void end_of_reign();
 
@@ -62,12 +63,13 @@ class Arbiter {
   bool is_store_checked() const { return fitness_.is_checked(); }
   // The last verdict that ask_for() has won.
   const BallotVerdict& verdict() const { return verdict_; }
-  // Resolves when view() or verdict() has changed. Also resolves 100 ms after a request of
-  // ask_for() has ended, because ask_for() may then repeat that request.
+  // Resolves when view() or verdict() may have changed. Also resolves when the caller may retry
+  // ask_for(): a request blocks its own repetition until 100 ms after it has ended.
   kj::Promise<void> when_changed() { return changed_.wait(); }
 
   // Asks the arbiter in the background to let the voter with `disk` continue alone. The call does
-  // nothing if such a request is running, or cannot succeed.
+  // nothing if this process has already won the ballot, if the same request is in flight or ended
+  // less than 100 ms ago, or if view() shows that the voter cannot win.
   // Precondition: that voter has stored the configuration record that names the ballot (R57).
   void ask_for(const Configuration& configuration, Uuid disk);
   // Creates a ballot for the voters of `pair`, and returns its id. Fails after two seconds.
@@ -112,8 +114,9 @@ class Arbiter {
   // The txid of the configuration record for which sweep() has last run.
   std::optional<TxId> swept_at_;
   bool sweep_failed_ = false;  // sweep() must run again after the next poll
-  // The newest ballot that this process has created, while no configuration record names that
-  // ballot. sweep() must keep the ballot.
+  // The newest ballot that this process has created; nil once the writer's configuration names it.
+  // sweep() must keep this ballot, because the writer may be about to append a record that names
+  // it.
   Uuid unnamed_;
   // The requests for a verdict that are in flight, as pairs of a ballot and a disk.
   std::set<std::pair<Uuid, Uuid>> asking_;

@@ -77,8 +77,9 @@ Task<Result<void>> create_ballot(AsyncStore& store, Ballot ballot) {
   co_return ok();
 }
 
-// Reads the tokens before the verdict. A winner removes a token only after creating the verdict, so
-// in this order a ballot that is being decided is not mistaken for a missing one.
+// Reads the tokens before the verdict. A winner creates the verdict first, and then removes the
+// loser's token. In the opposite order this function could find no verdict and then only one token,
+// and would report a ballot that has just been decided as missing.
 Task<Result<BallotFinding>> read_ballot(AsyncStore& store, Ballot ballot) {
   std::vector<Uuid> tokens;
   if (!ballot.id.is_nil()) {
@@ -99,9 +100,9 @@ Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid
   CHECK(std::ranges::count(ballot.voters, disk, &Member::disk) == 1, to_hex(disk));
   const Uuid other = ballot.voters[ballot.voters[0].disk == disk ? 1 : 0].disk;
   // Read this voter's token first, for two reasons. First, an answer proves that this process hears
-  // the arbiter, so the process will also learn the verdict that it creates. Second, a voter that
-  // has lost its token must stop here: if somebody has deleted the verdict, that voter would
-  // otherwise remove the winner's token.
+  // the arbiter. A process that can only send would decide the ballot and never learn that it has
+  // won. Second, a missing token means that this voter cannot win. If this voter continued after
+  // somebody had deleted the verdict, it would remove the winner's token.
   CO_ASSIGN_OR_RETURN(const bool had_token, co_await is_in_box(store, token_name(ballot, disk)));
   if (!had_token) {
     CO_ASSIGN_OR_RETURN(const std::optional<Uuid> winner, co_await read_verdict(store, ballot));
@@ -124,7 +125,8 @@ Task<Result<BallotFinding>> decide_ballot(AsyncStore& store, Ballot ballot, Uuid
   co_return won_by(has_token ? disk : Uuid());
 }
 
-// The listing is sorted, so a ballot's tokens are removed before its verdict.
+// A ballot's tokens are removed before its verdict, because their names come first in the sorted
+// listing. So a half-removed ballot never looks open.
 Task<Result<void>> remove_ballots(AsyncStore& store, Uuid namespace_id,
                                   std::function<bool(Uuid)> is_spent) {
   const std::string prefix = to_hex(namespace_id) + ".";

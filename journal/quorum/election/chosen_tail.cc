@@ -37,7 +37,8 @@ Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate,
   // The chosen log must reach each position that is known to be committed (R12).
   CHECK(reign.base.txid <= end.txid, reign.base.txid.value, end.txid.value);
   CHECK(reign.tail.empty(), reign.tail.size());
-  // The member's log has not changed since its promise, so the listing can run beside the read.
+  // Request the list of segments now, in parallel with the read of the tail. Both describe the same
+  // log, because the member has refused older writers since its promise.
   Task<Result<wire::Segments>> listing = connection.list_segments();
   if (reign.base.txid < end.txid) {
     const Seams ready = seams.over(

@@ -1,6 +1,6 @@
-// A candidate chooses the best log among its voters (R11). This file then reads two things from
-// that log: the tail, which is the frames that are not known to be committed, and the list of
-// segments. The new term continues the last segment if possible (R50).
+// Reads what a new writer needs from the log that its candidacy has chosen (R11). The writer needs
+// the tail, which is the frames that are not known to be committed. It also needs the list of
+// segments, because the new term continues the last segment if possible (R50).
 #pragma once
 
 #include <chrono>
@@ -14,8 +14,8 @@ namespace varve {
 
 // Adds the tail and the segments to `reign`. `chosen` is the promise of the member with the best
 // log, and `connection` leads to that member. The references must outlive the task.
-// Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
-// Errors: kDamaged: the member's log does not end as its promise said; and the member's errors.
+// Errors: kDamaged if the member's log does not end where its promise said. An error of a request
+// to the member is returned too.
 Task<Result<WonReign>> with_chosen_tail(Seams seams, const Candidate& candidate, WonReign reign,
                                         PromiseAnswer chosen, NodeConnection& connection,
                                         std::chrono::nanoseconds timeout);

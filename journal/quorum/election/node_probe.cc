@@ -28,7 +28,8 @@ NodeProbe::NodeProbe(Seams seams, const JournalIdentity& journal, std::string ad
   tasks_.add(run());
 }
 
-// Allows three round trips, because a probe may first have to open a new connection.
+// The probe in flight is overdue after kProbeSlack plus three times the last round trip. One round
+// trip would be too little, because the probe may first have to open a new connection.
 bool NodeProbe::passes() const {
   return !failed_ && waited_ < kProbeSlack + 3 * answered_in_;
 }

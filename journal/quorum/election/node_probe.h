@@ -28,8 +28,8 @@ namespace varve {
 
 class NodeProbe {
  public:
-  // Returns true if the answer comes from a node that is not the expected member. That happens when
-  // IP addresses have changed (R162).
+  // Returns true if the answer comes from another node than the expected member. The member's host
+  // name can lead to another node after IP addresses have changed (R162).
   using IsStranger = std::function<bool(const wire::CopyState&)>;
 
   // `journal` must outlive the probe.

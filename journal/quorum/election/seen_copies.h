@@ -1,7 +1,7 @@
 // The states that the members have reported to one attempt of a candidate, and the functions that
 // count them. A copy counts only at the address where the configuration names its disk (R5). The
-// candidate asks for promises only after a majority has answered (R8) and, unless it uses force, a
-// majority hears no live writer (R33). No I/O.
+// candidate needs the counts before it asks for promises: a majority must have answered (R8).
+// Unless the election is forced, a majority must also hear no live writer (R33). No I/O.
 #pragma once
 
 #include <cstddef>
@@ -37,12 +37,13 @@ VoterCount count_voters(const SeenCopies& seen, const Configuration& counting, U
 // Returns the copy with the best log: the highest epoch, and then the highest txid. Returns null if
 // no copy qualifies.
 const SeenCopy* best_seen(const SeenCopies& seen, bool only_sound);
-// True if any configuration seen so far names a voter at `address`. The candidate does not know yet
-// which of the configurations counts.
+// True if any configuration seen so far names a voter at `address`. All of them are searched,
+// because the candidate has not yet chosen the log whose configuration decides (R11).
 bool may_vote(const SeenCopies& seen, const std::string& address);
-// True if so many voters have refused their promise that the attempt cannot win. `refused` has
-// their disks. The attempt is lost when the willing voters are fewer than `majority`, or are no
-// majority of the voters that have answered. A silent voter does not count (R72).
+// True if the candidate should give up because voters have refused their promise (R72). `refused`
+// has the disks of those voters; if it is empty, the result is false. Otherwise the function counts
+// the voters that have answered and have not refused. The candidate gives up if they are fewer than
+// `majority`, or are at most half of the voters that have answered.
 bool refusals_leave_no_majority(const SeenCopies& seen, const std::vector<Uuid>& refused,
                                 std::size_t majority);
 

@@ -140,7 +140,8 @@ bool VoterProbes::is_slow(const std::string& address) const {
 bool VoterProbes::is_cut_off(const std::vector<std::string>& owing) {
   if (!replaceable_) return false;
   // A voter that answers its probes and still has not acknowledged the frame has a slow disk. That
-  // disk would delay any other writer too, so such a voter does not count for a standby.
+  // disk would delay any other writer too. So a standby is a better writer only if it reaches a
+  // majority without the voters that have slow disks.
   std::uint64_t slow_disks = 0;
   for (const Voter& voter : voters()) {
     if (std::ranges::count(owing, voter.member->address) == 0) continue;
@@ -153,9 +154,10 @@ bool VoterProbes::is_cut_off(const std::vector<std::string>& owing) {
   });
 }
 
-// The same fault may drop the standbys' reports, so the leader relies on the last reports that it
-// has received. The pause of the heartbeats is limited, because all hosts may have the same fault,
-// and then no standby could lead.
+// The writer pauses its heartbeats only if a standby could take over. A network that drops the
+// writer's probes may also drop the standbys' reports, so had_standby_ keeps what the last reports
+// said. The pause ends after a fixed time, because all hosts may have the same network fault, and
+// then no standby could lead.
 bool VoterProbes::must_let_standby_try(Epoch epoch, bool is_heard) {
   const std::chrono::nanoseconds now = clock_.now();
   const bool passes = reaches_majority(reach(), arbiter_view(), links_.configuration());
@@ -220,8 +222,8 @@ std::optional<Error> VoterProbes::reason_to_give_way(Epoch epoch,
   return std::nullopt;
 }
 
-// The new leader may find the disks of its own voters full, and give the lead back. So a writer
-// steps down for full disks at most once a minute.
+// A writer steps down for full disks at most once a minute. Otherwise the lead could bounce between
+// two replicas, if the new leader also depends on a voter with a full disk.
 std::optional<Error> VoterProbes::reason_to_give_way_for_room(
     Epoch epoch, const std::vector<std::string>& full) {
   const auto since = std::exchange(others_have_room_since_, std::nullopt).value_or(clock_.now());

@@ -1,9 +1,9 @@
 // Turns a replica's probes of the voters (node_probe.h) into advice for its candidate and its
 // writer. reach() says which voters answer and how soon a majority does, and the replicas exchange
-// these figures (R68). A candidate uses them to avoid dead or slow nodes. A writer compares its
-// figures with the standbys', to learn that it is cut off and must stop its heartbeats (R69), or
-// that a standby is so much quicker that the term should end (R70). No safety rule depends on this
-// class.
+// these figures (R68). A candidate uses the figures to avoid dead or slow nodes. A writer compares
+// its own figures with those of the standbys. If the writer is cut off, it stops its heartbeats
+// (R69). If a standby is far quicker, the writer ends its term (R70). No safety rule depends on
+// this class.
 //
 // Threads: the event loop's.
 #pragma once
@@ -32,15 +32,17 @@ class NodeProbe;
 // `voters` is a bit mask, like wire::Reach::voters.
 bool could_commit_with(std::uint64_t voters, const wire::ArbiterView& arbiter,
                        const Configuration& configuration);
-// True if a replica with this reach could commit; see could_commit_with(). Also true if the replica
-// has reported no reach.
+// True if the voters that answer a replica's probes, `reach.voters`, are enough for a commit: a
+// majority, or the one voter of a pair that could win the ballot. Also true if the replica has
+// reported no measurement.
 bool reaches_majority(const wire::Reach& reach, const wire::ArbiterView& arbiter,
                       const Configuration& configuration);
 // True if a replica with this `reach` is far quicker than `time`: `time` is at least 100 times that
 // replica's usual round trip, and 10 times its worst round trip.
 bool is_far_quicker(const wire::Reach& reach, std::chrono::nanoseconds time);
-// The usual round trip to a majority, at most 300 ms; 0 if no majority answers. The election's
-// delays and timeouts grow with this value, and a broken link must not make them endless.
+// The usual round trip to a majority, at most 300 ms; 0 if no majority answers. The value has a
+// limit because the election's delays and timeouts grow with it, and a broken link must not make
+// them endless.
 std::chrono::nanoseconds bounded_round_trip(const wire::Reach& reach);
 
 class VoterProbes {
@@ -48,9 +50,9 @@ class VoterProbes {
   // `clock` and `links` must outlive this object.
   VoterProbes(const Clock& clock, ElectionLinks& links) : clock_(clock), links_(links) {}
 
-  // Sets whether the standbys would elect another leader now, which is false while elections are
-  // paused, for example. If they would not, this leader never steps down for a better connected
-  // standby.
+  // Tells this object whether a standby would take over if this leader stepped down. Pass false
+  // while elections are paused, for example. The leader then never steps down for a better
+  // connected standby.
   void set_replaceable(bool replaceable) { replaceable_ = replaceable; }
 
   // Returns which voters answer the probes, and how soon a majority answers.
@@ -73,13 +75,14 @@ class VoterProbes {
   // cause, so the writer must stop its heartbeats and let a standby take over (R69).
   bool is_cut_off(const std::vector<std::string>& owing);
   // The writer calls this regularly, also while it is idle. `is_heard` says whether a majority
-  // answers the writer's heartbeats. True: the network delivers only the writer's small packets, so
-  // the writer must pause its heartbeats and let a standby campaign (R69).
+  // answers the writer's heartbeats. True: the small heartbeats arrive but the large probes do not,
+  // so large appends would be lost too. The writer must then pause its heartbeats, because they
+  // keep the standbys from starting an election (R69).
   bool must_let_standby_try(Epoch epoch, bool is_heard);
   // The writer calls this regularly. The result is an error if a newer epoch exists, or if a
   // standby reaches the nodes far sooner. The writer must then end its term and its leader lease in
-  // the same turn of the event loop, because the nodes are told that the lease is released (R70).
-  // `usual_wait` is the usual time of a commit; see CommitWatch.
+  // the same turn of the event loop. The nodes are told that the lease is released, so a standby
+  // may lead at once (R70). `usual_wait` is the time that this writer's commits usually take.
   std::optional<Error> reason_to_give_way(Epoch epoch, std::chrono::nanoseconds usual_wait);
   // As reason_to_give_way(), for a writer that cannot commit because the voters at the addresses
   // `full` have full disks. The result is an error if a standby reaches a majority without those
@@ -109,8 +112,8 @@ class VoterProbes {
   std::chrono::nanoseconds quick_at_{0};
   // The term that this leader has ended for a better standby.
   std::optional<Epoch> gave_way_;
-  // Since when a standby has reached a majority of voters with free space, while this writer has
-  // not.
+  // The time since which full disks have blocked this writer's commits, while a standby reaches a
+  // majority of voters with free space. nullopt: that is not the case now.
   std::optional<std::chrono::nanoseconds> others_have_room_since_;
   // Before this time the writer does not step down for full disks again.
   std::chrono::nanoseconds keeps_lead_until_{0};

@@ -14,7 +14,7 @@ namespace varve {
 namespace {
 
 struct VotedJournal {
-  std::set<Uuid> voters;          // that have shown this journal
+  std::set<Uuid> voters;          // the disks or replicas that have shown this journal
   std::set<std::string> members;  // the addresses that any copy of the journal names
 
   bool has_member(const JournalVote& host) const {
@@ -49,10 +49,10 @@ Result<JournalChoice> choose_journal(std::span<const JournalVote> votes) {
   for (const auto& [namespace_id, journal] : journals)
     if (2 * journal.voters.size() > votes.size()) return JournalChoice{namespace_id, true};
 
-  // No journal has a majority. But the surviving node of a pair must still serve, and so must the
-  // last member that an outdated address names. So accept a journal whose members include a host of
-  // the address: a node of another cluster names other members. Also accept a copy that names no
-  // members, as in an unfinished move.
+  // No journal has a majority. That also happens in two valid cases: one node of a pair is down, or
+  // the address is outdated and only one of its hosts is still a member. So keep each journal whose
+  // members include a host of the address. This test drops another cluster's journal, whose members
+  // are other hosts. Also keep a journal whose copies name no members, as in an unfinished move.
   std::erase_if(journals, [votes](const auto& one) {
     const VotedJournal& journal = one.second;
     return !journal.members.empty() &&
@@ -60,8 +60,8 @@ Result<JournalChoice> choose_journal(std::span<const JournalVote> votes) {
   });
   if (journals.size() != 1) return fail(no_clear_journal(votes));
   const auto& [namespace_id, journal] = *journals.begin();
-  // Wait for each host that is no member of the chosen journal, because that host may still show
-  // another journal.
+  // Refuse to choose while a host that is no member of this journal has not answered yet. That host
+  // may still show another journal.
   for (const JournalVote& vote : votes)
     if (vote.is_awaited && !journal.has_member(vote)) return fail(no_clear_journal(votes));
   return JournalChoice{namespace_id, false};

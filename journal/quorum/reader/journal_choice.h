@@ -1,5 +1,7 @@
-// Decides which journal an address means. A host's name may lead to a node of another cluster,
-// whose journal has the same name, so one answer proves nothing (protocol R125). Pure.
+// Decides which journal a quorum address means, for a process that does not know the journal's
+// unique id (its namespace) yet. A host name in the address may lead to a node of another cluster,
+// which has a journal of the same name. So one answer proves nothing, and the hosts vote (protocol
+// R125). No I/O.
 #pragma once
 
 #include <span>
@@ -24,14 +26,14 @@ struct JournalVote {
 
 struct JournalChoice {
   Uuid namespace_id;  // nil: no host has shown a journal
-  // A majority of the hosts has that journal. Otherwise a later answer may change the choice.
+  // True if a majority of the hosts has that journal. If false, a later answer may change the
+  // choice.
   bool has_majority = false;
 };
 
 // `votes` has one entry for each host of the address.
 // Errors: kForeign: some hosts have shown a journal, but the answers do not prove which journal the
 // address means.
-// Errors: kForeign: hosts have shown journals, and none of these is sure enough to be the one.
 Result<JournalChoice> choose_journal(std::span<const JournalVote> votes);
 
 }  // namespace varve

@@ -1,10 +1,10 @@
-// The rules of a pair, as pure functions. A pair has two voters, and a ballot at the arbiter breaks
-// their ties.
+// The rules of a pair, as pure functions. A pair has two voters. Its configuration may name a
+// ballot: a record at the arbiter that only one of the voters can win. The winner continues alone.
 // - A majority is both voters, or the ballot's winner alone (R55).
-// - A configuration with a ballot may shrink to one voter only after a verdict (R59).
-// - When the lost voter returns, the pair gets a new ballot. At first only the voter that ran alone
-// may win that ballot (R60).
-// - For any other change of members, the pair first drops its ballot (R61).
+// - A configuration with a ballot may shrink to one voter only after that voter has won (R59).
+// - When the other voter returns, the pair gets a new ballot. At first only the voter that ran
+//   alone may win that ballot, and Configuration::only names that voter (R60).
+// - For any other change of the voters, the pair first drops its ballot (R61).
 #pragma once
 
 #include <vector>
@@ -19,7 +19,7 @@ namespace varve {
 // never changes.
 struct BallotVerdict {
   Uuid ballot;  // nil: there is no verdict
-  Uuid winner;  // a disk
+  Uuid winner;  // the disk of the voter that has won
 };
 
 // The disks that vote, in the order of the configuration.
@@ -36,14 +36,23 @@ bool settles(const BallotVerdict& verdict, const Configuration& configuration);
 // a majority. The result is never written to the log.
 Configuration counted(Configuration configuration, const BallotVerdict& verdict);
 
-// True if `disk` has won or could win, by what a replica last read at its arbiter. Only a hint.
+// True if the voter `disk` has won the configuration's ballot, or could still win it. `view` is
+// what a replica last read at the arbiter. It may be outdated, so the result is only a hint.
 bool looks_winnable(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
-// True if `disk` can never win, by what a replica last read at its arbiter.
+// True if the voter `disk` cannot win the configuration's ballot, judging by `view`. If `view` does
+// not show the state of that ballot, this function and looks_winnable() can both be false.
 bool looks_hopeless(const wire::ArbiterView& view, const Configuration& configuration, Uuid disk);
 
-// True if the configuration `to` may follow `from` in the log. That is safe only if each majority
-// of `from` shares a voter with each majority of `to`. The function checks only the rules about
-// ballots.
+// True if the rules about ballots allow the writer to change the configuration `from` into `to`.
+// These rules ensure that each majority of `from` shares a voter with each majority of `to`.
+// - The change drops the ballot: the voters stay the same (R61), or only the winner of `verdict`
+//   remains a voter (R59).
+// - The change keeps the ballot: the voters and the ballot's id stay the same. Configuration::only
+//   stays or is cleared (R60).
+// - The change adds a ballot: the voters stay the same (R61), or a sole voter gets a partner and
+//   only the former sole voter may win (R60). `to` must have at least kBallotLevel (R66).
+// - Neither configuration has a ballot: always true. The caller must check that at most one voter
+//   changes (R30).
 bool may_follow(const Configuration& from, const Configuration& to, const BallotVerdict& verdict);
 
 }  // namespace varve

@@ -103,7 +103,8 @@ Task<Result<std::string>> search_lost_copies(Seams seams, JournalIdentity journa
   co_return census.finding(journal.name, voters.size() / 2);
 }
 
-// The nodes of a journal that has moved away may be cleared, so such a journal has no voter to ask.
+// Returns the addresses of the voters that are nodes. Returns none if the journal has moved away,
+// because the operator may then delete the old copies, and that is no loss.
 std::vector<std::string> voters_to_ask(const Configuration& configuration) {
   std::vector<std::string> voters;
   if (gone_to(configuration)) return voters;
@@ -143,8 +144,8 @@ class StartCensus {
  private:
   Task<CopyPresence> ask(std::string address) {
     const CopyPresence presence = co_await ask_for_copy(seams_, journal_, address);
-    // Check a failed copy too. The leader's last append may have failed because the files were
-    // lost, and the node has then stopped the copy.
+    // Check a copy that takes no more writes (kFailed) too. The node stops a copy after a failed
+    // append, and lost files may be the reason why that append failed.
     if (presence != CopyPresence::kPresent && presence != CopyPresence::kFailed) co_return presence;
     const Result<void> starts =
         co_await ask_about_start(seams_, address, journal_, kStartCheckTimeout);
@@ -174,7 +175,7 @@ class StartCensus {
   CopyCensus copies_;
   std::size_t behind_ = 0;  // voters whose log ends below applied_
   bool has_state_ = false;  // some voter's log reaches applied_
-  bool has_image_ = false;  // such a voter also has an image for the start of its log
+  bool has_image_ = false;  // a voter that reaches applied_ has an image for its log's start
   TxId log_start_;          // the highest start of the logs that reach applied_
 };
 
@@ -188,8 +189,9 @@ Task<Result<void>> audit_copies(Seams seams, JournalIdentity journal, std::strin
   co_return co_await confirm_loss(seams.clock, kCopyAuditPause, search);
 }
 
-// Unlike audit_copies(), this function asks only once. Each node checks its own finding twice, and
-// a second round could miss the nodes that stop meanwhile.
+// audit_copies() repeats its search to confirm a loss, but this function asks only once. Each node
+// already repeats its own check before it reports a failure (R141). Also, the nodes may be shutting
+// down, and would not answer a second round.
 Task<Result<TxId>> check_start_of_copies(Seams seams, JournalIdentity journal,
                                          std::string configuration, TxId applied) {
   CO_ASSIGN_OR_RETURN(const Configuration decoded, decode_configuration(as_bytes(configuration)));

@@ -14,13 +14,16 @@
 namespace varve {
 
 // Asks the voters of the encoded `configuration`. Fails with journal_lost() if most voters have
-// lost their copies, or if each voter that answers has lost its copy. A silent node proves nothing,
-// so it causes no error.
+// lost their copies. Also fails if one voter reports missing or corrupt files and no voter shows a
+// working copy. A silent node does not count as a lost copy.
 Task<Result<void>> audit_copies(Seams seams, JournalIdentity journal, std::string configuration);
 
-// Implements OpenedJournal::check_start: checks that a replica could start again from the nodes,
-// and reach the txid `applied`. Each voter runs the checks of its own start (protocol R141).
-// Errors: kIo: no voter that answers has the frame of `applied`.
+// Checks that a replica could start again from the nodes, and reach the txid `applied`. Each voter
+// runs the checks of its own start (protocol R141). Returns 0 if a start needs no image, or a node
+// has the image. Otherwise returns the txid at or above which this host must have an image.
+// Implements OpenedJournal::check_start.
+// Errors: journal_lost(): too many voters have lost their copies, or most voters lack `applied`.
+// kIo: no voter that answers has the frame of `applied`.
 Task<Result<TxId>> check_start_of_copies(Seams seams, JournalIdentity journal,
                                          std::string configuration, TxId applied);
 

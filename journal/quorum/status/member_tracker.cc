@@ -77,8 +77,9 @@ Task<bool> MemberTracker::ask(std::string address) {
   kj::Own<NodeConnection>& connection = connections_[address];
   const Result<wire::CopyState> state =
       co_await ask_for_state(seams_, address, journal_, connection, kWhoIsMemberTimeout);
-  // The first question cannot name the namespace, because the lineage is not known yet. So a node
-  // of another journal may answer.
+  // Check the namespace id here, because a node of another journal with the same name may answer.
+  // The node itself checks the id only if the request has it. A request has the id only together
+  // with the lineage, and the tracker may not know the lineage before the first answer.
   if (state && state->namespace_id != given_.namespace_id) {
     connection = nullptr;
     co_return false;
@@ -89,7 +90,8 @@ Task<bool> MemberTracker::ask(std::string address) {
   journal_.lineage = state->lineage;
   if (!newest_.offer(*state)) co_return true;
   std::vector<std::string> members = nodes_of(newest_.configuration());
-  if (members.empty()) co_return true;  // the journal has moved to a directory, and may come back
+  // A journal that has moved to a directory has no nodes. Keep the old members, as it may return.
+  if (members.empty()) co_return true;
   members_ = std::move(members);
   named_.insert(members_.begin(), members_.end());
   if (on_change_) on_change_(newest_);

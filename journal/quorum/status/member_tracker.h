@@ -1,8 +1,8 @@
-// Tracks the members of a quorum for a program that may not otherwise talk to them for a long time.
-// Such a program must know the new members before the last old one is gone (protocol R78). The
-// tracker asks one node every second, in turn, and keeps its connection to each node. A client that
-// learns the members from its replicas calls take() instead, and then holds no connection to a
-// node.
+// Keeps the list of a quorum's members up to date, for a program that may send the nodes no request
+// for a long time. The program must learn the new members before the last member that it knows is
+// removed, or it could not find the journal again (protocol R78). Every second the tracker asks one
+// node, and the nodes take turns. The connections stay open. A client that learns the members from
+// its replicas calls take() instead, and then holds no connection to a node.
 //
 // Threads: the event loop's.
 // Errors:  none: when a node does not answer, the next one is asked.
@@ -29,8 +29,9 @@ class MemberTracker {
  public:
   using OnChange = std::function<void(const NewestMembers&)>;
 
-  // `known`: the expected journal. If its namespace is nil, the nodes of `url` decide (R125).
-  // `on_change` is called with each newer configuration, which may not be committed yet.
+  // `known` identifies the expected journal. If its namespace id is nil, the nodes of `url` vote on
+  // which journal is meant (R125). `on_change` is called with each newer configuration, which may
+  // not be committed yet.
   MemberTracker(Seams seams, JournalUrl url, JournalIdentity known = {}, OnChange on_change = {});
   ~MemberTracker() noexcept(false) {}
   KJ_DISALLOW_COPY(MemberTracker);
@@ -46,9 +47,9 @@ class MemberTracker {
 
   // The highest txid that a node has reported as committed.
   TxId committed() const { return committed_; }
-  // Returns the journal's current address. It lists the newest members, and then each of the
-  // caller's nodes that no configuration has named, such as an alias of a member. The address has
-  // the namespace once the tracker knows it.
+  // Returns the journal's current address. The address lists the newest members first. Then come
+  // the hosts of the constructor's `url` that no configuration has named, because such a host may
+  // be an alias of a member. The address includes the namespace id once the tracker knows that id.
   JournalUrl url() const;
 
  private:

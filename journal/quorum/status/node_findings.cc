@@ -98,9 +98,10 @@ void choose_namespace(QuorumFindings& findings, const std::vector<NodeFinding>& 
   findings.is_certain = choice && choice->has_majority;
 }
 
-// True if a majority of the configuration's voters have answered with their own disks. A journal of
-// another cluster cannot pass this test even if its members have the names of our hosts, because
-// most of those names lead to our nodes.
+// True if a majority of the configuration's voters have answered with the disks that the
+// configuration names. The chosen journal is then certainly the right one (R125). Another cluster's
+// journal may list the same host names as members. But most of those names lead to this cluster's
+// nodes, which have other disks, so that journal fails the test.
 bool most_voters_answer(const QuorumFindings& findings) {
   const auto answers = [&findings](const Member& member) {
     return member.role != MemberRole::kLearner &&

@@ -16,7 +16,7 @@ namespace varve {
 
 struct NodeFinding {
   std::string address;
-  bool is_in_address = true;  // false: only a configuration has named the node
+  bool is_in_address = true;  // false: only a configuration, not the URL, names the node
 
   // What the node has answered. A node with neither a state nor an error has not answered yet.
   bool answers = false;                    // the node answers, whether it has a copy or not
@@ -25,7 +25,7 @@ struct NodeFinding {
   std::optional<wire::CopyState> state{};  // the state of the node's copy
   std::vector<SegmentInfo> segments{};     // the segments of that copy's log
   std::string details{};                   // the node's own status, JSON; may be empty
-  // By this machine's clock, the node has made `details` between these two times.
+  // When `details` was requested and when it arrived, by this machine's wall clock.
   std::uint64_t asked_wall_us = 0;
   std::uint64_t answered_wall_us = 0;
   // The shortest round trip that was measured.
@@ -81,9 +81,9 @@ struct QuorumFindings {
   std::vector<std::string> addresses() const;
 };
 
-// Combines the answers of the nodes. `known` is the journal's namespace; if `known` is nil, the
-// nodes of the address decide. A node with another namespace or an older lineage gets a `problem`,
-// and its `state` is cleared.
+// Combines the answers of the nodes. `known` is the journal's namespace id. If `known` is nil, the
+// nodes that the journal's address lists vote on which journal is meant (R125). A node whose copy
+// has another namespace id or an older lineage gets a `problem`, and its `state` is cleared.
 QuorumFindings judge_answers(std::string journal, std::vector<NodeFinding> asked, Uuid known = {});
 
 }  // namespace varve

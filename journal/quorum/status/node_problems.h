@@ -1,4 +1,5 @@
-// Words the problems of journal nodes, so that a line names each node and each cause once. Pure.
+// Formats the problems of journal nodes for messages, so that a line names each node and each cause
+// only once. No I/O.
 #pragma once
 
 #include <string>
@@ -7,10 +8,10 @@
 
 namespace varve {
 
-// The problem for a line whose subject is already the node at `address`.
+// Returns `problem` without its mentions of `address`, for a line that already names that node.
 std::string without_address(std::string_view address, std::string problem);
 
-// "ADDRESS: problem".
+// Returns "ADDRESS: problem", without repeating the address inside the problem.
 std::string with_address(std::string_view address, std::string problem);
 
 // Lists the problems of several nodes on one line. Nodes with the same problem share an entry:

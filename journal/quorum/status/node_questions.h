@@ -19,10 +19,12 @@ Task<Result<kj::Own<NodeConnection>>> connect_to_node(Seams seams, std::string j
                                                       NodeFinding& node,
                                                       std::chrono::nanoseconds timeout);
 
-// Sets `node.segments`. The node may have to read its disk for the answer. A refusal is no error,
-// because the node's copy may still be of use.
+// Sets `node.segments`. The node may have to read its disk for the answer. If the node refuses the
+// request, the call succeeds and leaves the field unchanged, because the node's copy may still be
+// usable.
 Task<Result<void>> ask_for_segments(NodeConnection& connection, NodeFinding& node);
-// Sets `node.details` and the two times around that answer. A refusal is no error here either.
+// Sets `node.details`, `node.asked_wall_us` and `node.answered_wall_us`. If the node refuses the
+// request, the call succeeds and leaves `node.details` unchanged.
 Task<Result<void>> ask_for_details(Clock& clock, NodeConnection& connection, NodeFinding& node);
 
 }  // namespace varve

@@ -141,10 +141,10 @@ std::optional<std::string> Redundancy::why_a_copy_waits() const {
                      kStartTheOtherCopy);
 }
 
-// Two copies never run alone at the same time in a healthy pair: a copy can win a new ballot only
-// after its partner's log has stopped saying that the partner runs alone (R60). So if both logs say
-// that their copy runs alone, either the logs have diverged, or somebody has put an outdated disk
-// back.
+// In a healthy pair, at most one log says that its copy runs alone. When A has run alone, B may win
+// the next ballot only after A has stored the record that makes B a voter again (R60). So if both
+// logs say that their copy runs alone, either the logs have diverged, or somebody has put an
+// outdated disk back.
 std::optional<std::string> Redundancy::split_brain() const {
   if (alone.size() < 2) return std::nullopt;
   const auto history = [](const LoneCopy& copy) {

@@ -1,6 +1,7 @@
-// Judges whether a quorum can commit with its sound copies, and whether it could lose one more. The
-// caller fills a Redundancy with what nodes and replicas report, and the methods explain the result
-// in words. Pure functions, for people and scripts: no step of the protocol depends on them.
+// Judges whether a quorum can commit with the copies that are usable now, and whether it could
+// still commit after the loss of one more copy. The caller fills a Redundancy with what nodes and
+// replicas report, and the methods explain the result in words. The results are for people and
+// scripts: no step of the protocol depends on them. No I/O.
 #pragma once
 
 #include <optional>
@@ -25,15 +26,16 @@ struct LoneCopy {
   TxId committed;  // the highest committed txid in that voter's log
 };
 
-// Returns nullopt if the copy has a hole, or if the copy's log does not name the copy as the voter
-// that continues alone.
+// Returns the copy as a LoneCopy if its own log names it as the voter that continues alone, and
+// otherwise nullopt. Also returns nullopt if the copy has a hole (corrupt frames below its end),
+// because its configuration cannot be trusted then.
 std::optional<LoneCopy> as_lone_copy(const wire::CopyState& copy);
 
 struct Redundancy {
   Configuration configuration;  // the journal's newest configuration
   std::vector<Uuid> sound;      // the disks of members that answer, and are certain of their logs
-  // The replicas that could lead. Only replicas report on the arbiter, so without a replica a
-  // ballot in the configuration counts as undecided.
+  // The replicas that could lead. Only replicas read the arbiter. If this list is empty, the
+  // ballot's state is unknown, and the methods assume that the ballot is undecided.
   std::vector<ArbiterUser> replicas;
   std::vector<LoneCopy> alone{};  // the answering members whose logs say that they run alone
 

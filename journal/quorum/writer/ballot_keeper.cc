@@ -125,7 +125,8 @@ Task<void> BallotKeeper::tend() {
 
 Task<bool> BallotKeeper::frame_next_record() {
   const Configuration now = members_.configuration();
-  // Frame nothing after the record of a move, because that record must be the last in the log.
+  // Append nothing if the configuration says that the journal has moved away or is closed. That
+  // configuration record must stay the last record of this log (R47).
   if (gone_to(now)) co_return false;
   if (members_.has_verdict()) {
     CHECK(members_.verdict().ballot == now.ballot, now.txid.value);
@@ -133,8 +134,9 @@ Task<bool> BallotKeeper::frame_next_record() {
   }
   if (arbiter_ == nullptr) co_return co_await changes_.drop_ballot();
   if (has_ballot(now) && !now.only.is_nil()) co_return co_await changes_.let_both_win();
-  // Keep the old ballots while one voter runs alone. When the other node returns, the old verdict
-  // tells that node which partner it must wait for.
+  // Keep the old ballots while one voter runs alone. The loser's log may still name the decided
+  // ballot. If a replica later reaches only the loser, the verdict tells that replica which node it
+  // must wait for.
   if (voting_disks(now).size() > 1) arbiter_->remove_spent(log_.epoch(), now.txid);
   const wire::ArbiterView view = arbiter_->view();
   if (view.ballot != now.ballot || !is_pair(now)) co_return false;

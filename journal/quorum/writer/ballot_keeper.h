@@ -41,7 +41,9 @@ class BallotKeeper {
   // Call when a member has become unreachable, or a configuration record is committed.
   void wake() { wake_.raise(); }
 
-  // Implements ConfigurationLog::make_ballot().
+  // Creates a ballot for the voters of `pair` at the arbiter, and returns its id. Returns nil if
+  // there is no arbiter, `pair` is no pair, or the creation fails. Implements
+  // ConfigurationLog::make_ballot().
   Task<Uuid> make_ballot(Configuration pair);
   // True if a voter that has stored `txid` could still win the ballot.
   bool could_go_alone(TxId txid) const;
