@@ -114,8 +114,8 @@ Task<void> ProgramUpgrade::await_the_others() {
   }
 }
 
-// The schema of a newer version stays inactive until that version is finalized, so that a rollback
-// to the old program is sure to work.
+// The schema of a newer program version stays inactive until the operator has run `varve ha
+// finalize-upgrade`. So a rollback to the old program is sure to work until then.
 bool ProgramUpgrade::may_put_schema_in_force() const {
   return program_.version() == program_.versions().newest && check_all_can_follow(false);
 }

@@ -46,8 +46,9 @@ class ProgramUpgrade {
     virtual JournalWriter& writer() = 0;
     // Resolves when the record is committed and applied.
     virtual Task<Result<TxId>> apply_record(FrameKind kind, std::string body) = 0;
-    // Commits the log's first record of checksums, unless the log already has one. From that record
-    // on, the maps behave by the rules of feature version 6 (R151).
+    // Commits the log's first record of checksums, unless the log already has such a record. Varve
+    // 0.8.0 wrote no such record, so the record also marks the place from which the maps stop
+    // giving the results of that release (R151).
     virtual Task<Result<void>> begin_new_rules() = 0;
     // Makes an image of all that is applied now. Resolves when a node or the store has the image.
     virtual kj::Promise<Result<TxId>> checkpoint_now() = 0;

@@ -31,11 +31,10 @@ struct NodeFinding {
   // The shortest round trip that was measured.
   std::optional<std::chrono::nanoseconds> round_trip{};
 
-  // The fields below come from the node's wire::RollCall. They stay empty in survey_quorum(), which
-  // does not ask for a roll call.
-  // The live replicas that report to the node.
-  std::vector<wire::ReplicaInfo> replicas{};
-  std::vector<wire::ReplicaInfo> gone{};  // the replicas that have stopped reporting
+  // The fields below come from the node's report on its replicas, wire::RollCall. They stay empty
+  // in survey_quorum(), which does not ask for that report.
+  std::vector<wire::ReplicaInfo> replicas{};  // the live replicas that report to the node
+  std::vector<wire::ReplicaInfo> gone{};      // the replicas that have stopped reporting
   // The node's own diagnosis of its copy; empty: healthy.
   std::optional<std::string> verdict{};
   // The node has no image from which its log could be replayed.
