@@ -17,10 +17,14 @@ Path normal_path(const Path& path) {
   // Boost takes the "//var" of "//var/lib" for the name of a host.
   std::string text = path.string();
   while (text.starts_with("//")) text.erase(0, 1);
+  // Boost's lexically_normal() cannot serve here: it leaves "ab/.." as it is if a or b is a dot.
   Path normal;
-  for (const Path& part : Path(text).lexically_normal()) {
-    const bool leaves_root = part == ".." && normal == "/";
-    if (part != "." && !leaves_root) normal /= part;
+  for (const Path& part : Path(text)) {
+    if (part == ".") continue;
+    if (part != ".." || normal.empty() || normal.filename() == "..")
+      normal /= part;
+    else if (normal != "/")
+      normal = normal.parent_path();
   }
   return normal.empty() && !path.empty() ? "." : normal;
 }
