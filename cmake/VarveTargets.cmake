@@ -124,7 +124,7 @@ function(varve_sources target)
   foreach(files ${arg_UNPARSED_ARGUMENTS})
     if(files MATCHES "[*]")
       file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${files})
-      list(FILTER files EXCLUDE REGEX "(^|/)[.]")  # the hidden files of editors
+      list(FILTER files EXCLUDE REGEX "(^|/)[.][^/]*$")  # the hidden files of editors
       list(REMOVE_ITEM files ${arg_EXCEPT})
     endif()
     target_sources(${target} PRIVATE ${files})
