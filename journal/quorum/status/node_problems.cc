@@ -1,35 +1,37 @@
 #include "journal/quorum/status/node_problems.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <utility>
+
+#include "base/text_parts.h"
 
 namespace varve {
 
-std::string without_address(std::string_view address, std::string problem) {
-  if (const std::string subject = fmt::format("{}: ", address); problem.starts_with(subject))
-    problem.erase(0, subject.size());
-  const std::string connecting = fmt::format("connecting to {}", address);
-  if (problem.starts_with(connecting + ":") || problem.starts_with(connecting + " "))
-    problem.replace(0, connecting.size(), "connecting");
-  const std::string certificate =
-      fmt::format("the certificate of {},", address.substr(0, address.rfind(':')));
-  if (const std::size_t at = problem.find(certificate); at != std::string::npos)
-    problem.replace(at, certificate.size(), "its certificate,");
-  return problem;
+std::string without_address(std::string_view address, std::string_view problem) {
+  std::vector<std::string> words;
+  while (!problem.empty()) {
+    const std::string_view word = take_until(problem, " ");
+    const std::string_view bare = trimmed(word, ":,;");
+    if (bare != address)
+      words.emplace_back(word);
+    else if (!words.empty() || !word.ends_with(':'))  // a leading "ADDRESS:" is dropped
+      words.push_back(fmt::format("the node{}", word.substr(bare.size())));
+  }
+  return fmt::format("{}", fmt::join(words, " "));
 }
 
-std::string with_address(std::string_view address, std::string problem) {
-  return fmt::format("{}: {}", address, without_address(address, std::move(problem)));
+std::string with_address(std::string_view address, std::string_view problem) {
+  return fmt::format("{}: {}", address, without_address(address, problem));
 }
 
-void NodeProblems::add(std::string_view address, std::string problem) {
-  problem = without_address(address, std::move(problem));
-  const auto same = std::ranges::find(entries_, problem, &Entry::problem);
+void NodeProblems::add(std::string_view address, std::string_view problem) {
+  std::string shared = without_address(address, problem);
+  const auto same = std::ranges::find(entries_, shared, &Entry::problem);
   if (same == entries_.end())
-    entries_.push_back({std::string(address), std::move(problem)});
+    entries_.push_back({std::string(address), std::move(shared)});
   else
     same->addresses += fmt::format(", {}", address);
 }

@@ -8,17 +8,17 @@
 
 namespace varve {
 
-// Returns `problem` without its mentions of `address`, for a line that already names that node.
-std::string without_address(std::string_view address, std::string problem);
+// Returns `problem` with "the node" in place of `address`, for a line that already names that node.
+std::string without_address(std::string_view address, std::string_view problem);
 
 // Returns "ADDRESS: problem", without repeating the address inside the problem.
-std::string with_address(std::string_view address, std::string problem);
+std::string with_address(std::string_view address, std::string_view problem);
 
 // Lists the problems of several nodes on one line. Nodes with the same problem share an entry:
-// "a:8485, b:8485: connecting: Connection refused; c:8485: it holds no journal main".
+// "a:1, b:1: connecting to the node: Connection refused; c:1: it holds no journal main".
 class NodeProblems {
  public:
-  void add(std::string_view address, std::string problem);
+  void add(std::string_view address, std::string_view problem);
   std::string text() const;
 
  private:
