@@ -639,10 +639,13 @@ class WithoutSchema(ClusterTest):
             with (link := self.link(host=host)).socket:
                 return link.ask(route, body)
 
+        # The header is also missing in the first second after a start.
+        eventually(lambda: "Varve-Applied" in ask(standby, "nowhere", b"").headers)
         (broken := self.cluster.file_of(standby).with_name("broken")).touch()
         try:
             self.ok(ask(other, "submit", b"before"))
             eventually(lambda: "it is broken" in (self.home / f"{standby}.log").read_text())
+            time.sleep(2)  # the standby tries an image, and the port hears of that a second later
             eventually(lambda: "Varve-Applied" not in ask(standby, "nowhere", b"").headers)
             self.refused(ask(standby, "submit", b"refused"), 503, "applies no transactions")
             self.assertEqual(ask(other, "query", b"").body, b"before")
