@@ -75,6 +75,8 @@ varve_long_under_sanitizers(tools.a_killed_cluster_command_can_be_run_again)
 add_test(NAME tools.a_lost_key_is_revoked
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/lost_keys ${bin})
 varve_long_under_sanitizers(tools.a_lost_key_is_revoked)
+add_test(NAME tools.cluster_commands_tell_an_unreadable_folder_from_an_empty_one
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/odd_places ${bin})
 add_test(NAME tools.cluster_commands_read_all_that_they_write
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/setup/large_fleet ${bin})
 varve_long_under_sanitizers(tools.cluster_commands_read_all_that_they_write)

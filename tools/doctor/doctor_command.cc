@@ -163,7 +163,11 @@ std::uint64_t bytes_for_a_log(const AllOptions& config) {
 void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diagnosis& diagnosis) {
   const std::string& subject = directory.path;
   PathError failed;
-  Path nearest = resolved(".", subject);
+  const Result<Path> absolute = absolute_path(subject);
+  if (!absolute)
+    return diagnosis.problem("directory", subject, absolute.error().text(),
+                             "name a directory by its whole path");
+  Path nearest = *absolute;
   while (path_is_missing(nearest) && nearest.has_parent_path()) nearest = nearest.parent_path();
   const std::string path = real_path(nearest).value_or(nearest).string();
   if (!boost::filesystem::is_directory(path, failed) && !failed)

@@ -20,8 +20,8 @@ constexpr std::size_t kAuthoritiesBytesMax = 63U << 20;
 
 // The texts of a file and of its kept copies, such as node.pem.1. They lie where a link leads.
 Result<std::vector<std::string>> versions_of_file(const Path& path) {
+  ASSIGN_OR_RETURN(const Path file, target_of(path));
   PathError missing;
-  const Path file = boost::filesystem::weakly_canonical(path, missing);
   std::vector<std::string> texts;
   for (const auto& entry : boost::filesystem::directory_iterator(file.parent_path(), missing)) {
     const std::string name = entry.path().filename().string();

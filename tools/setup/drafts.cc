@@ -68,10 +68,16 @@ Result<void> sync_folder_of(const Path& path) {
   return fail(os_error(errno, "syncing " + folder.string()));
 }
 
+Result<Path> target_of(const Path& path) {
+  return path_is_missing(path) ? absolute_path(path) : real_path(path);
+}
+
 bool is_unfinished_folder(const Path& path) {
   PathError failed;
-  return boost::filesystem::is_directory(path, failed) &&
-         (path_exists(path / kUnfinishedFile) || boost::filesystem::is_empty(path, failed));
+  if (!boost::filesystem::is_directory(path, failed)) return false;
+  // Boost also calls a directory empty that it cannot read.
+  return path_exists(path / kUnfinishedFile) ||
+         (boost::filesystem::is_empty(path, failed) && !failed);
 }
 
 Drafts::~Drafts() {
@@ -111,9 +117,7 @@ Result<void> Drafts::file(const Path& path, std::string_view text) {
 }
 
 Result<void> Drafts::replacement(const Path& path, std::string_view text, Old old) {
-  PathError failed;
-  const Path target = boost::filesystem::weakly_canonical(path, failed);
-  if (failed) return fail(os_error(failed.value(), "finding " + path.string()));
+  ASSIGN_OR_RETURN(const Path target, target_of(path));
   const Path draft = free_draft_of(target);
   TRY(write(draft, text, target));
   replacements_.push_back({path, target, draft, old});

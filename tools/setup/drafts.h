@@ -22,6 +22,8 @@ namespace varve {
 // A regular file may have any size: issued.pem grows with the fleet and with each renewal.
 Result<std::string> contents_of(const Path& path);
 Result<void> sync_folder_of(const Path& path);
+// Where the links of `path` lead. The file may be missing.
+Result<Path> target_of(const Path& path);
 // A command was killed while it made this folder. An empty one counts too.
 bool is_unfinished_folder(const Path& path);
 
