@@ -106,7 +106,7 @@ HadoopSettings HadoopSettings::read(const std::string& folder) {
 // --- Files ---
 
 Result<bool> HadoopSettings::read_file(const Path& path, int depth) {
-  const std::string file = path.string();
+  const std::string& file = path.string();
   const Result<std::string> text = read_whole_file(file, kConfBytesMax);
   if (!text && text.error().code() == ErrorCode::kNotFound) return false;
   if (!text)

@@ -1,9 +1,11 @@
 #include "base/path.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
 #include "tests/support/temp_directory.h"
 
@@ -23,7 +25,7 @@ TEST(Paths, the_normal_form_is_that_of_the_standard_library_without_a_last_slash
     for (const std::string& second : parts)
       for (const std::string& third : parts)
         for (const std::string& fourth : parts) {
-          const std::string text = first + second + third + fourth;
+          const std::string text = fmt::format("{}{}{}{}", first, second, third, fourth);
           std::string expected = std::filesystem::path(text).lexically_normal();
           while (expected.size() > 1 && expected.ends_with('/')) expected.pop_back();
           ASSERT_EQ(normal_path(text).string(), expected) << text;
