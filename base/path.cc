@@ -55,6 +55,11 @@ bool path_is_missing(const Path& path) {
   return boost::filesystem::status(path, unknown).type() == boost::filesystem::file_not_found;
 }
 
+Path nearest_existing(Path path) {
+  while (path_is_missing(path) && path.has_relative_path()) path = path.parent_path();
+  return path;
+}
+
 bool is_pipe_or_device(const Path& path) {
   PathError unknown;
   return boost::filesystem::is_other(path, unknown);

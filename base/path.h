@@ -32,6 +32,8 @@ Result<Path> real_path(const Path& path);
 // Both are false when the system refuses to look, as for a lack of permission.
 bool path_exists(const Path& path);
 bool path_is_missing(const Path& path);
+// `path` if that exists, and otherwise the nearest directory above it that exists.
+Path nearest_existing(Path path);
 // A pipe can be read only once, and opening it again may wait for ever.
 bool is_pipe_or_device(const Path& path);
 

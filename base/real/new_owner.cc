@@ -86,9 +86,9 @@ Result<void> inherit_owner(int created, int directory, const std::string& name) 
 
 Result<void> check_owner_is_known(const std::string& path) {
   if (::geteuid() != 0 || !may_open_files_of_others()) return {};
-  Path home = path;
+  const Path home = nearest_existing(path);
   struct stat facts{};
-  while (::stat(home.c_str(), &facts) != 0 && home.has_relative_path()) home = home.parent_path();
+  if (::stat(home.c_str(), &facts) != 0) return {};  // the caller's own access reports the cause
   const bool is_of_group =
       facts.st_uid == 0 && facts.st_gid != 0 && (facts.st_mode & (S_IWGRP | S_ISVTX)) == S_IWGRP;
   if (!is_of_group || file_of_varve(AT_FDCWD, home.c_str())) return {};

@@ -6,7 +6,7 @@
 namespace varve {
 
 Result<TxId> NodeLevel::ask() {
-  return real_.mailbox().run_until(kj::Promise<Result<TxId>>(do_ask()));
+  return real_.mailbox().run_until(do_ask());
 }
 
 Task<Result<TxId>> NodeLevel::do_ask() {

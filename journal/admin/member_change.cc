@@ -8,8 +8,8 @@
 #include "base/host_port.h"
 #include "base/result.h"
 #include "journal/admin/quorum_format.h"
-#include "journal/quorum/status/node_problems.h"
 #include "journal/wire/node_connection.h"
+#include "journal/wire/node_problems.h"
 
 namespace varve {
 namespace {

@@ -14,10 +14,10 @@
 #include "journal/admin/quorum_survey.h"
 #include "journal/quorum/rules/commit_rule.h"
 #include "journal/quorum/rules/log_choice.h"
-#include "journal/quorum/status/node_problems.h"
 #include "journal/view/read_only_files.h"
 #include "journal/wire/frame_stream.h"
 #include "journal/wire/image_client.h"
+#include "journal/wire/node_problems.h"
 
 namespace varve {
 

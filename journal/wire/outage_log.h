@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "base/seams.h"
+#include "journal/wire/node_problems.h"
 
 namespace varve {
 
@@ -22,8 +23,9 @@ class OutageLog {
  public:
   static constexpr std::chrono::seconds kQuietFor{10};
 
-  // `work` begins each line.
-  OutageLog(Seams seams, std::string work) : seams_(seams), work_(std::move(work)) {}
+  // Each line begins with `work` and the peer's address, as in "sending to n3:8485".
+  OutageLog(Seams seams, const std::string& work, const std::string& address)
+      : seams_(seams), work_(work + " " + address), address_(address) {}
 
   void note_connection() {
     connected_at_ = seams_.clock.now();
@@ -44,17 +46,19 @@ class OutageLog {
       since_.reset();
     }
     if (!since_) since_ = now;
+    const std::string cause = without_address(address_, why.text());
     if (!is_lost_connection(why)) {
       if (std::exchange(refusal_, why.text()) != why.text())
-        seams_.log(LogLevel::kWarning, work_ + " has failed: " + why.text());
+        seams_.log(LogLevel::kWarning, work_ + " has failed: " + cause);
     } else if (now - *since_ >= kQuietFor && !std::exchange(has_told_, true)) {
-      seams_.log(LogLevel::kInfo, work_ + " keeps failing: " + why.text());
+      seams_.log(LogLevel::kInfo, work_ + " keeps failing: " + cause);
     }
   }
 
  private:
   Seams seams_;
   const std::string work_;
+  const std::string address_;
   std::optional<std::chrono::nanoseconds> since_;
   std::optional<std::chrono::nanoseconds> connected_at_;
   bool has_told_ = false;

@@ -305,6 +305,8 @@ Error ReplicaConnections::why_none_serves(Purpose purpose) const {
 
 std::string ReplicaConnections::what_is_wrong(Purpose purpose) const {
   const std::string more = explain ? explain() : "";
+  // Without a list of the replicas, only the search knows the cause.
+  if (lines_.empty() && !more.empty()) return "no replica was found: " + more;
   return why_none_serves(purpose).text() + (more.empty() ? "" : "; ") + more;
 }
 

@@ -134,7 +134,8 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
   if (submission.unfit && !request.id) return Result<ApiAnswer>(fail(*submission.unfit));
   return await(kApiAnswerTimeout, ErrorCode::kOutcomeUnknown, [&](Done done) {
     Engine::Completion answer = [done = std::move(done), writes = shared_.writes,
-                                 room = shared_.room_of_writers, &queue](Result<Committed> result) {
+                                 room = shared_.budget_of_writes,
+                                 &queue](Result<Committed> result) {
       --*writes;
       done(answer_to_write(std::move(result), queue.tells_repeat, room));
     };

@@ -36,7 +36,7 @@ class ApiRequests {
   struct Shared {
     const ReplicaEntries replica;
     const AnswerBudget budget_of_queries;
-    const AnswerBudget room_of_writers;
+    const AnswerBudget budget_of_writes;
     const std::chrono::milliseconds query_time_max;
     // That the replica has, also of clients that have left. Its loop counts them down.
     const std::shared_ptr<std::atomic<std::size_t>> writes =
@@ -54,7 +54,7 @@ class ApiRequests {
 
   // Readers cannot take the memory of writers.
   const AnswerBudget& room_of(ApiRoute route) const {
-    return route == ApiRoute::kQuery ? shared_.budget_of_queries : shared_.room_of_writers;
+    return route == ApiRoute::kQuery ? shared_.budget_of_queries : shared_.budget_of_writes;
   }
 
  private:

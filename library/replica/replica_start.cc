@@ -239,8 +239,8 @@ Task<Result<void>> StartAttempts::see_to_format() {
   if (!formats_ && lacking == found.nodes.end()) co_return ok();  // the open reports silent nodes
   if (!formats_ && found.best() != nullptr)
     co_return fail(ErrorCode::kBusy,
-                   fmt::format("the format of journal {} has not reached {} yet; if it has "
-                               "stopped, run `varve journal format` again",
+                   fmt::format("the format of journal {} has not reached {} yet; if "
+                               "`varve journal format` has ended, run that command again",
                                url_.name, lacking->address));
   if (!formats_)
     co_return fail(ErrorCode::kBusy, fmt::format("no journal {} on {} yet: {}", url_.name,

@@ -267,8 +267,9 @@ void Election::look_for_refusal() {
     seams_.log(LogLevel::kWarning, fmt::format("election: {} is ineligible to lead: {}",
                                                options_.name, refused->text()));
   else
-    seams_.log(LogLevel::kInfo,
-               fmt::format("election: {} may be a candidate again", options_.name));
+    seams_.log(
+        LogLevel::kInfo,
+        fmt::format("election: the reason that made {} ineligible has ended", options_.name));
 }
 
 // Protocol R94, R163 and R175. The heir's certificate ends later than this one, its port is

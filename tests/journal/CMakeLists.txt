@@ -4,7 +4,6 @@ varve_test(journal
     admin/journal_transfer_test.cc
     admin/member_change_test.cc
     admin/quorum_survey_test.cc
-    quorum/node_problems_test.cc
     quorum/replica_findings_test.cc
     admin/shared_move_test.cc
     framer_test.cc
@@ -58,6 +57,7 @@ varve_test(journal
     admin/image_progress_test.cc
     quorum/member_tracker_test.cc
     wire/newest_members_test.cc
+    wire/node_problems_test.cc
     quorum/full_member_test.cc
     shared/shared_nfs_test.cc
     quorum/election_links_test.cc

@@ -119,6 +119,8 @@ TEST_F(FailoverLines, an_outage_that_lasts_is_logged_once_and_so_is_its_end) {
   pass(std::chrono::seconds(5));
   for (const char* text : {"sending to n3:8485 keeps failing", "sending to n3:8485 works again"})
     EXPECT_THAT(lines_of(leader), ::testing::Contains(::testing::HasSubstr(text)).Times(1));
+  EXPECT_THAT(lines_of(leader),
+              ::testing::Each(::testing::Not(::testing::ContainsRegex("n3:8485.*n3:8485"))));
 }
 
 TEST_F(FailoverLines, two_short_outages_are_not_logged_as_a_long_one) {

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "journal/lease_setting.h"
-#include "journal/quorum/status/node_problems.h"
+#include "journal/wire/node_problems.h"
 #include "journal/wire/program_rules.h"
 #include "tools/admin/node_details.h"
 #include "tools/console/count_text.h"

@@ -167,8 +167,7 @@ void check_disk(const DirectoryCheck& directory, Diagnosis::Duration lease, Diag
   if (!absolute)
     return diagnosis.problem("directory", subject, absolute.error().text(),
                              "name a directory by its whole path");
-  Path nearest = *absolute;
-  while (path_is_missing(nearest) && nearest.has_parent_path()) nearest = nearest.parent_path();
+  const Path nearest = nearest_existing(*absolute);
   const std::string path = real_path(nearest).value_or(nearest).string();
   if (!boost::filesystem::is_directory(path, failed) && !failed)
     failed = make_error_code(boost::system::errc::not_a_directory);

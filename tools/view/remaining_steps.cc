@@ -55,10 +55,8 @@ std::string step_for_removal(const std::string& old) {
 
 // For a missing folder the nearest folder above decides, because the program would create it there.
 bool belongs_to_root(const std::string& folder) {
-  Path path = resolved(".", folder);
   struct stat facts{};
-  while (::stat(path.c_str(), &facts) != 0 && path.has_relative_path()) path = path.parent_path();
-  return facts.st_uid == 0;
+  return ::stat(nearest_existing(resolved(".", folder)).c_str(), &facts) == 0 && facts.st_uid == 0;
 }
 
 // Empty: the new journal has no directory of root's.

@@ -29,19 +29,6 @@ class DirectoryTarget final : public JournalTarget {
   }
   kj::Promise<Result<LogPosition>> begin(Epoch epoch, Uuid writer,
                                          LogPosition source_end) override {
-    return do_begin(epoch, writer, source_end);
-  }
-  kj::Promise<Result<void>> append(std::vector<FramePtr> frames) override {
-    return store(std::move(frames));
-  }
-  kj::Promise<Result<void>> finish(std::vector<FramePtr> frames) override {
-    return store(std::move(frames));
-  }
-  kj::Promise<Result<void>> close() override { return log_->close(); }
-  LocalLog* log() override { return log_.get(); }
-
- private:
-  Task<Result<LogPosition>> do_begin(Epoch epoch, Uuid writer, LogPosition source_end) {
     if (log_->committed().txid > source_end.txid ||
         log_->end().txid.value >= source_end.txid.value + kMoveFrames)
       co_return fail(
@@ -65,7 +52,16 @@ class DirectoryTarget final : public JournalTarget {
     CO_TRY(co_await log_->promise(epoch, writer));
     co_return log_->end();
   }
+  kj::Promise<Result<void>> append(std::vector<FramePtr> frames) override {
+    return store(std::move(frames));
+  }
+  kj::Promise<Result<void>> finish(std::vector<FramePtr> frames) override {
+    return store(std::move(frames));
+  }
+  kj::Promise<Result<void>> close() override { return log_->close(); }
+  LocalLog* log() override { return log_.get(); }
 
+ private:
   Task<Result<void>> store(std::vector<FramePtr> frames) {
     CO_TRY(co_await log_->append(std::move(frames)));
     log_->set_committed(log_->end());

@@ -71,7 +71,34 @@ class QuorumTarget final : public JournalTarget {
   bool is_in_use(const MoveEnd& move) const override { return is_home() || has_arrived(move); }
   kj::Promise<Result<LogPosition>> begin(Epoch epoch, Uuid writer,
                                          LogPosition source_end) override {
-    return do_begin(epoch, writer, source_end);
+    wire::OpenAppend open;
+    open.epoch = epoch;
+    open.writer = writer;
+    open.writer_name = "the move of the journal";
+    for (HostedCopy& copy : copies_) {
+      CO_ASSIGN_OR_RETURN(
+          kj::Own<AppendClient> client,
+          co_await AppendClient::open(seams_, copy.address, journal_, open, patience_));
+      // Only an append fences a node. Until then a replica could lead here, if an earlier run had
+      // sent its last frames.
+      CO_TRY(co_await client->append(copy.state.committed, {}, copy.state.committed.txid));
+      kj::Own<NodeConnection> asking;
+      CO_ASSIGN_OR_RETURN(
+          copy.state, co_await ask_for_state(seams_, copy.address, journal_, asking, patience_));
+      if (copy.state.committed.txid < history_.start.position.txid) {
+        CO_TRY(co_await client->restart(history_.start));
+        copy.state.committed = history_.start.position;
+      }
+      if (clients_.empty() || copy.state.committed.txid < at_.txid) at_ = copy.state.committed;
+      clients_.push_back(kj::mv(client));
+    }
+    if (at_.txid == source_end.txid && at_.digest != source_end.digest)
+      co_return fail(
+          ErrorCode::kExists,
+          fmt::format(
+              "the destination's txid {} is not the source's: they are of different histories",
+              source_end.txid.value));
+    co_return at_;
   }
   Task<Result<void>> append(std::vector<FramePtr> frames) override {
     const LogPosition end = frames.back()->header().position();
@@ -102,37 +129,6 @@ class QuorumTarget final : public JournalTarget {
     return configuration && !gone_to(*configuration) &&
            names_disk(newest.configuration.bytes, newest.disk) &&
            newest.configuration.txid <= newest.committed.txid;
-  }
-
-  Task<Result<LogPosition>> do_begin(Epoch epoch, Uuid writer, LogPosition source_end) {
-    wire::OpenAppend open;
-    open.epoch = epoch;
-    open.writer = writer;
-    open.writer_name = "the move of the journal";
-    for (HostedCopy& copy : copies_) {
-      CO_ASSIGN_OR_RETURN(
-          kj::Own<AppendClient> client,
-          co_await AppendClient::open(seams_, copy.address, journal_, open, patience_));
-      // Only an append fences a node. Until then a replica could lead here, if an earlier run had
-      // sent its last frames.
-      CO_TRY(co_await client->append(copy.state.committed, {}, copy.state.committed.txid));
-      kj::Own<NodeConnection> asking;
-      CO_ASSIGN_OR_RETURN(
-          copy.state, co_await ask_for_state(seams_, copy.address, journal_, asking, patience_));
-      if (copy.state.committed.txid < history_.start.position.txid) {
-        CO_TRY(co_await client->restart(history_.start));
-        copy.state.committed = history_.start.position;
-      }
-      if (clients_.empty() || copy.state.committed.txid < at_.txid) at_ = copy.state.committed;
-      clients_.push_back(kj::mv(client));
-    }
-    if (at_.txid == source_end.txid && at_.digest != source_end.digest)
-      co_return fail(
-          ErrorCode::kExists,
-          fmt::format(
-              "the destination's txid {} is not the source's: they are of different histories",
-              source_end.txid.value));
-    co_return at_;
   }
 
   Task<Result<void>> send_image(const SourceImage& image, std::string node) {

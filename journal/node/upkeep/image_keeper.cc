@@ -73,7 +73,7 @@ Task<void> ImageKeeper::look_again_and_again() {
     const std::string problem = looked ? std::string() : looked.error().text();
     if (!problem.empty() && problem != problem_)
       seams_.log(LogLevel::kInfo,
-                 fmt::format("journal {}: this node will try again to fetch the newest image: {}",
+                 fmt::format("journal {}: this node does not have the newest image yet: {}",
                              copy_.name(), problem));
     problem_ = problem;
   }

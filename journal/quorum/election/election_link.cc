@@ -34,8 +34,7 @@ ElectionLink::ElectionLink(Seams seams, const JournalIdentity& journal, std::str
       on_news_(std::move(on_news)),
       is_stranger_(std::move(is_stranger)),
       probe_(seams, journal, address_, is_stranger_),
-      outage_(seams,
-              fmt::format("journal {}: the link for elections to {}", journal.name, address_)) {
+      outage_(seams, fmt::format("journal {}: the link for elections to", journal.name), address_) {
   tasks_.add(run());
 }
 

@@ -10,8 +10,8 @@
 #include "journal/quorum/reader/journal_choice.h"
 #include "journal/quorum/rules/commit_rule.h"
 #include "journal/quorum/rules/log_choice.h"
-#include "journal/quorum/status/node_problems.h"
 #include "journal/wire/newest_members.h"
+#include "journal/wire/node_problems.h"
 
 namespace varve {
 namespace {

@@ -24,8 +24,7 @@ MemberReplication::MemberReplication(Seams seams, ReplicatedLog& log, Member mem
       member_(std::move(member)),
       options_(options),
       retry_(options.retry_min),
-      outage_(seams,
-              fmt::format("journal {}: sending to {}", log.journal().name, member_.address)) {
+      outage_(seams, fmt::format("journal {}: sending to", log.journal().name), member_.address) {
   progress_.joined = joined;
 }
 

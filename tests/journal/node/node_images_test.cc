@@ -172,7 +172,7 @@ TEST_F(NodeImages, R41_a_member_that_cannot_list_its_images_is_no_problem_of_the
   cluster_.machine(3).suspend();
   pass(minutes(2));
   EXPECT_EQ(image_problem(1), "") << "n3 is silent";
-  EXPECT_FALSE(cluster_.world().log_contains("try again to fetch the newest image"));
+  EXPECT_FALSE(cluster_.world().log_contains("does not have the newest image yet"));
   cluster_.machine(3).resume();
 }
 
@@ -185,7 +185,7 @@ TEST_F(NodeImages, a_failed_fetch_is_no_problem_when_another_member_gives_the_im
   disk(3).inject({.op = SimOp::kWrite, .path_part = "fsimage", .times = 1, .error = EIO});
   pass(minutes(2));
   EXPECT_TRUE(images(3).holds(at));
-  EXPECT_FALSE(cluster_.world().log_contains("try again to fetch the newest image"));
+  EXPECT_FALSE(cluster_.world().log_contains("does not have the newest image yet"));
 }
 
 TEST_F(NodeImages, only_the_node_that_lacks_the_image_reports_that) {

@@ -10,11 +10,12 @@ import tempfile
 from pathlib import Path
 
 LINES_MAX = 15
-PROGRAM = """#include "tests_records/warehouse.capnp.h"
+HEADERS = """#include "tests_records/warehouse.capnp.h"
 #include "varve/record_index.h"
 #include "varve/record_state.h"
 #include "varve/record_value.h"
-using varve::warehouse::Item;
+"""
+PROGRAM = """using varve::warehouse::Item;
 auto both(Item::Reader item) { return std::pair(item.getId(), item.getName()); }
 const char* pointer(Item::Reader item) { return item.getName().cStr(); }
 struct State : varve::RecordState<Item> {
@@ -48,10 +49,13 @@ MISTAKES = {
 def main():
     failed = False
     with tempfile.TemporaryDirectory() as work:
-        source = Path(work, "mistake.cc")
+        source, headers = Path(work, "mistake.cc"), Path(work, "headers.h")
+        compiler = [*sys.argv[1:], "-std=gnu++23"]
+        headers.write_text(HEADERS, encoding="utf-8")
+        subprocess.run([*compiler, "-x", "c++-header", str(headers)], check=True)  # precompiles
         for mistake, advice in MISTAKES.items():
             source.write_text(PROGRAM % mistake, encoding="utf-8")
-            command = [*sys.argv[1:], "-std=gnu++23", "-fsyntax-only", str(source)]
+            command = [*compiler, "-include", str(headers), "-fsyntax-only", str(source)]
             said = subprocess.run(command, capture_output=True, text=True, check=False).stderr
             lines = said.splitlines()
             first = next((line for line in lines if ": error: " in line), "")

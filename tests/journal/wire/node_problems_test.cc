@@ -1,4 +1,4 @@
-#include "journal/quorum/status/node_problems.h"
+#include "journal/wire/node_problems.h"
 
 #include <gtest/gtest.h>
 
