@@ -21,5 +21,9 @@ class Unavailable(Error, TimeoutError):
     """No server has answered within the client's patience."""
 
 
+class Closed(Error):
+    """The program has closed the client."""
+
+
 class JournalChanged(Error):
     """The journal was restored or repaired. Open a new client, and read the state anew."""

@@ -27,9 +27,9 @@ class Reply:
 
 
 def read_reply(headers: Mapping[str, str], body: bytes) -> Reply:
-    if "Varve-Txid" in headers:  # the route has no schema
-        return Reply(int(headers["Varve-Txid"]), int(headers["Varve-Code"]), None, body,
-                     headers.get("Varve-Tag", ""))
+    if "varve-txid" in headers:  # the route has no schema
+        return Reply(int(headers["varve-txid"]), int(headers["varve-code"]), None, body,
+                     headers.get("varve-tag", ""))
     fields = json.loads(body)
     data = fields.get("data", "").encode() or bytes.fromhex(fields.get("data_hex", ""))
     return Reply(int(fields["txid"]), int(fields["code"]), fields.get("answer"), data,

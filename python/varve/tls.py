@@ -4,7 +4,6 @@ import os
 import re
 import ssl
 from pathlib import Path
-from typing import Any
 
 from cryptography import x509
 
@@ -33,18 +32,15 @@ class RevokingContext(ssl.SSLContext):
     """OpenSSL's own check of revocations would refuse each CA that has no list."""
     lists: list[x509.CertificateRevocationList]
 
-    def wrap_socket(self, *arguments: Any, **options: Any) -> ssl.SSLSocket:
-        stream = super().wrap_socket(*arguments, **options)
+    def check_revocations(self, stream: ssl.SSLSocket) -> None:
         for certificate in map(x509.load_der_x509_certificate, stream.get_verified_chain()):
             if any(one.get_revoked_certificate_by_serial_number(certificate.serial_number)
                    is not None for one in self.lists if one.issuer == certificate.issuer):
-                stream.close()
                 raise ssl.SSLCertVerificationError(
                     0, f"the certificate of {certificate.subject.rfc4514_string()} is revoked")
-        return stream
 
 
-def load(files: Tls) -> ssl.SSLContext:
+def load(files: Tls) -> RevokingContext:
     """Raises ValueError, which names the file."""
     context = RevokingContext(ssl.PROTOCOL_TLS_CLIENT)
     try:

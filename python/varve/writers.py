@@ -1,19 +1,11 @@
 """The names under which a client numbers its writes. A name has one write at a time."""
 import dataclasses
 import math
-import os
 import secrets
 import time
 from collections.abc import Mapping
 
-_forks: list[None] = []  # one item for each fork that has led to this process
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=lambda: _forks.append(None))
-
-
-def this_process() -> tuple[int, int]:
-    """A child can get the id of a dead ancestor, and a fork in C code calls no hook."""
-    return os.getpid(), len(_forks)
+from varve.forks import this_process
 
 
 @dataclasses.dataclass(slots=True)
@@ -25,7 +17,7 @@ class Writer:
     process: tuple[int, int] = dataclasses.field(default_factory=this_process)
 
     def hear(self, headers: Mapping[str, str]) -> None:
-        self.applied, self.heard_at = headers.get("Varve-Applied"), time.monotonic()
+        self.applied, self.heard_at = headers.get("varve-applied"), time.monotonic()
 
     def headers(self, is_in_doubt: bool) -> dict[str, str]:
         """With Varve-Since a server that has forgotten the name can prove that the write is new.

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """client_test.py VARVE KV MANAGER PLAIN_SERVER [CASE]...: the package against real servers."""
+import asyncio
 import contextlib
-import functools
 import http.client
 import http.server
 import json
@@ -13,7 +13,9 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 import unittest
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
@@ -21,7 +23,6 @@ from unittest import mock
 from harness import HOSTS, PATIENCE_S, TOP, ClusterTest, eventually, main  # it finds the package
 
 import varve
-from varve.connections import urllib3
 from varve.integers import Types
 
 VARVE, KV, MANAGER, PLAIN_SERVER = (Path(word).resolve() for word in sys.argv[1:5])
@@ -50,6 +51,8 @@ class Proxy(http.server.ThreadingHTTPServer):
                 self.server.before_page()
                 status, data, headers = self.server.pages.pop(0), b"<html>sorry</html>", {}
             self.send_response(status)
+            if not self.server.keeps_connections:
+                self.send_header("Connection", "close")
             for name, value in (headers | {"Content-Length": len(data)}).items():
                 self.send_header(name, value)
             self.end_headers()
@@ -63,17 +66,17 @@ class Proxy(http.server.ThreadingHTTPServer):
     def __init__(self, connect):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.connect, self.pages, self.requests = connect, [], []
-        self.before_page = lambda: None
+        self.before_page, self.keeps_connections = lambda: None, True
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
 class WithClient(ClusterTest):
-    program = KV
+    program, names = KV, ["ann"]
 
     @classmethod
     def setUpClass(cls):
-        cls.prepare(VARVE, cls.program, ["ann"])
+        cls.prepare(VARVE, cls.program, cls.names)
         cls.cluster.begin()
 
     def client(self, servers=None, folder=None, **options):
@@ -154,6 +157,68 @@ class Requests(WithClient):
         self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 1)
         self.assertEqual(client.submit({"erase": "forked"}).code, 0)
 
+    def test_children_and_the_threads_of_their_parent_go_on_over_their_own_connections(self):
+        # Without patience a single broken connection raises.
+        client, stops = self.client(patience_s=0, attempt_s=PATIENCE_S), threading.Event()
+        client.submit(put("before"))
+        answers = client.watch({"get": "after"})
+        next(answers)
+
+        def ask():
+            while not stops.wait(0.002):
+                self.assertEqual(client.query({"get": "before"}).code, 1)
+
+        with ThreadPoolExecutor(4) as threads, contextlib.ExitStack() as at_end:
+            at_end.callback(client.close)
+            at_end.callback(stops.set)
+            watching = threads.submit(next, answers)
+            asking = [threads.submit(ask) for _ in range(3)]
+            for _ in range(40):
+                with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+                    child = os.fork()
+                if child == 0:
+                    try:
+                        signal.alarm(PATIENCE_S)
+                        with client:
+                            code = client.query({"get": "before"}).code
+                        os._exit(code)
+                    finally:
+                        os._exit(2)
+                self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 1)
+            client.submit(put("after"))
+            self.assertEqual(watching.result(PATIENCE_S).text, "v")
+            stops.set()
+            for one in asking:
+                one.result()
+
+    def test_a_body_above_the_limit_is_refused(self):
+        with self.assertRaises(varve.Refused) as caught:
+            self.client().submit(put("large", "x" * (8 << 20)))
+        self.assertEqual(caught.exception.status, 413)
+
+    def test_tasks_write_exactly_once_and_watch_through_a_killed_leader(self):
+        async def write(client, task):
+            for turn in range(10):
+                await client.submit(put(f"task{task}"))
+                if (task, turn) == (0, 3):
+                    self.cluster.kill(leader)
+                self.assertEqual((await client.submit({"erase": f"task{task}"})).code, 1)
+
+        async def run():
+            async with varve.AsyncClient.from_profile(self.home / "cluster/ann/profile.toml",
+                                                      patience_s=PATIENCE_S) as client:
+                answers = client.watch({"get": "tasks"})
+                self.assertEqual((await anext(answers)).code, 0)
+                change = asyncio.ensure_future(anext(answers))
+                await asyncio.gather(*(write(client, task) for task in range(8)))
+                await client.submit(put("tasks", "done"))
+                self.assertEqual((await change).text, "done")
+
+        leader = self.cluster.leader()
+        self.addCleanup(self.cluster.leader)
+        self.addCleanup(self.cluster.start, leader)
+        asyncio.run(run())
+
     def test_a_write_takes_effect_at_most_once_when_the_servers_forget_its_client(self):
         def crowd():
             links = [self.link() for _ in range(256)]
@@ -174,18 +239,19 @@ class Requests(WithClient):
         with self.assertRaisesRegex(varve.Refused, "forgotten") as caught:
             new.submit(put("new"))
         self.assertTrue(caught.exception.may_have_taken_effect)
-        with mock.patch("varve.client.APPLIED_AGE_MAX_S", PATIENCE_S):
+        with mock.patch("varve.operations.APPLIED_AGE_MAX_S", PATIENCE_S):
             self.assertEqual(idle.submit({"erase": "idle"}).code, 1)
         proxy.pages, proxy.before_page = [504], lambda: None
-        with mock.patch("varve.client.APPLIED_AGE_MAX_S", 0):
+        with mock.patch("varve.operations.APPLIED_AGE_MAX_S", 0):
             self.assertEqual(unlucky.submit({"erase": "unlucky"}).code, 1)
         self.assertEqual(new.submit({"erase": "new"}).code, 1)
 
     def test_a_write_that_reaches_no_server_has_no_effect(self):
         proxy = self.proxy()
-        client = varve.Client([proxy.address], patience_s=0, attempt_s=PATIENCE_S)
-        client.query({})
-        client.close()
+        client = self.enterContext(varve.Client([proxy.address], patience_s=0,
+                                                attempt_s=PATIENCE_S))
+        proxy.keeps_connections = False
+        client.submit(put("a"))
         proxy.shutdown()
         proxy.server_close()
         with self.assertRaises(varve.Unavailable) as caught:
@@ -237,20 +303,19 @@ class Requests(WithClient):
         ours, other = self.home / "cluster/ann", self.home / "other"
         self.cluster.varve("cluster", "init", "--dir", other, "x.localhost")
         tls = varve.Tls(ours / "client.pem", ours / "client.key", other / "authorities.pem")
-        # Debian's urllib3 has the system's authorities as this default.
-        pool = functools.partial(urllib3.HTTPSConnectionPool, ca_certs=ours / "authorities.pem")
-        with (mock.patch("urllib3.HTTPSConnectionPool", pool),
+        with (mock.patch.dict(os.environ, SSL_CERT_FILE=str(ours / "authorities.pem")),
               varve.Client(self.cluster.servers[:1], tls, patience_s=0,
                            attempt_s=PATIENCE_S) as client):
             self.assertRaisesRegex(varve.Unavailable, "CERTIFICATE_VERIFY_FAILED", client.query, {})
 
     def test_the_example_of_its_page_runs(self):
         page = (TOP / "docs/programming/python.md").read_text()
-        example = re.search(r"```python\n(.*?)```", page, re.DOTALL)[1]
         python = os.environ.get("VARVE_TEST_PYTHON", sys.executable)
-        done = subprocess.run([python, "-c", example.replace("billing", "ann")], cwd=self.home,
-                              capture_output=True, text=True, timeout=PATIENCE_S)
-        self.assertEqual((done.stdout, done.stderr), ("green\ngreen\nred\n", ""))
+        blocking, of_asyncio = re.findall(r"```python\n(import .*?)```", page, re.DOTALL)
+        for example, output in (blocking, "green\ngreen\nred\n"), (of_asyncio, "blue\n"):
+            done = subprocess.run([python, "-c", example.replace("billing", "ann")], cwd=self.home,
+                                  capture_output=True, text=True, timeout=PATIENCE_S)
+            self.assertEqual((done.stdout, done.stderr), (output, ""))
 
     def test_a_wrong_file_or_address_is_named_at_once(self):
         folder = self.home / "cluster/ann"
@@ -326,6 +391,28 @@ class Integers(WithClient):
         self.assertFalse(types.unquote("query", {"jobs": [{"newField": "1"}]}))
 
 
+class Leases(WithClient):
+    program, names = MANAGER, ["worker1"]
+
+    def test_keep_lease_outlasts_the_lease_and_an_outage_and_ends_with_the_lease(self):
+        profile = self.home / "cluster/worker1/profile.toml"
+        user = self.enterContext(varve.Client.from_profile(profile, patience_s=PATIENCE_S))
+        worker = self.enterContext(varve.Client.from_profile(profile, patience_s=0))
+        self.assertEqual(list(worker.keep_lease({}, 8)), [])
+        user.submit({"register": {"name": "worker1", "leaseMs": 8000}})
+        renewals, end = worker.keep_lease({}, 8, every_s=0.5), time.monotonic() + 9
+        while time.monotonic() < end:
+            self.assertEqual(next(renewals).answer["jobs"], [])
+        self.cluster.kill(*HOSTS)
+        with ThreadPoolExecutor(1) as threads:
+            renewal = threads.submit(next, renewals)
+            self.cluster.start(*HOSTS)
+        self.assertEqual(renewal.result().code, 0)
+        user.submit({"register": {"name": "worker1", "leaseMs": 1}})
+        self.assertTrue(all(reply.code == 0 for reply in renewals))
+        self.assertEqual(user.call({}).code, 1)
+
+
 class WithoutSchema(WithClient):
     program = PLAIN_SERVER
 
@@ -336,6 +423,8 @@ class WithoutSchema(WithClient):
         self.assertEqual(client.submit(data).code, 256)
         self.assertEqual(next(answers).data, data)
         self.assertEqual(client.call("é").text, "é")
+        self.assertEqual(client.submit(bytes(1_000_000)).code, 1_000_000)
+        self.assertEqual(client.query("bytes 4000000").data, b"x" * 4_000_000)
 
     def runs_of(self, message):
         return sum((self.home / f"{host}.log").read_text().count(message) for host in HOSTS)

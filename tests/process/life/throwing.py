@@ -24,8 +24,7 @@ from checks import PATIENCE_S, Failure, eventually, expect, expect_equal
 from deployment import configure, start_zookeeper
 from programs import run
 from stage import ADMIN, HOSTS, Output, Stage, file_of
-from varve import Client, Error, Refused
-from varve.client import Message
+from varve import Client, Error, Message, Refused
 
 CLIENTS = 64
 TICK = "tick"  # the account that the timer changes
