@@ -24,20 +24,19 @@ def start(job: Json) -> "subprocess.Popen[bytes] | None":
         return None
 
 
-def work(client: Client, name: str, pause_s: float, running: Running) -> None:
+def work(client: Client, name: str, lease_s: float, running: Running) -> None:
     """Returns when the worker has lost its lease."""
-    while (reply := client.call({})).code == 0:
+    for reply in client.keep_lease({}, lease_s, every_s=lease_s / 20):
         for job in reply.answer["jobs"]:
             if (job["id"], job["attempt"]) not in running:
                 running[job["id"], job["attempt"]] = start(job)
-        heartbeat_at = time.monotonic() + pause_s
+        reports_end = time.monotonic() + lease_s / 20  # many reports must not delay a heartbeat
         for (number, attempt), process in list(running.items()):
             status = process.poll() if process else CANNOT_START
-            if status is not None and time.monotonic() < heartbeat_at:
+            if status is not None and time.monotonic() < reports_end:
                 client.submit({"finish": {"id": number, "attempt": attempt, "worker": name,
                                           "exitStatus": status}})
                 del running[number, attempt]
-        time.sleep(max(0, heartbeat_at - time.monotonic()))
 
 
 def main() -> None:
@@ -58,7 +57,7 @@ def main() -> None:
             client.submit({"register": {"name": name, "cores": options.cores,
                                         "memoryMib": options.memory_mib,
                                         "leaseMs": int(options.lease_s * 1000)}})
-            work(client, name, options.lease_s / 20, running)
+            work(client, name, options.lease_s, running)
         except Error as error:
             sys.exit(f"worker.py: {error}")
         finally:  # other workers get these jobs
