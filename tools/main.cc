@@ -20,6 +20,7 @@
 #include "tools/history/history_commands.h"
 #include "tools/repair/repair_commands.h"
 #include "tools/setup/setup_commands.h"
+#include "tools/submit/state_command.h"
 #include "tools/submit/submit_command.h"
 
 namespace {
@@ -82,6 +83,7 @@ int main(int argc, char** argv) {
   varve::add_submit_command(app, chosen);
   varve::add_query_command(app, chosen);
   varve::add_call_command(app, chosen);
+  varve::add_state_commands(app, chosen);
   varve::add_cluster_commands(app, chosen);
   varve::add_doctor_command(app, chosen);
   varve::add_repair_commands(app, chosen);

@@ -67,6 +67,7 @@ struct HttpHeaderNames {
   kj::HttpHeaderId key = builder.add("Idempotency-Key");
   kj::HttpHeaderId journal = builder.add("Varve-Journal");
   kj::HttpHeaderId lineage = builder.add("Varve-Lineage");
+  kj::HttpHeaderId user = builder.add("Varve-User");
   kj::HttpHeaderId origin = builder.add("Origin");
   kj::HttpHeaderId encoding = builder.add("Content-Encoding");
   kj::HttpHeaderId expect = builder.add("Expect");
@@ -120,14 +121,15 @@ Result<HttpHead> parse_http_head(kj::ArrayPtr<char> text) {
   head.idempotency_key = guard(names.key);
   head.journal = guard(names.journal);
   head.lineage = guard(names.lineage);
+  head.user = guard(names.user);
   for (const kj::HttpHeaderId id : {names.client, names.number, names.since, names.key,
-                                    names.journal, names.lineage, names.heartbeats})
+                                    names.journal, names.lineage, names.heartbeats, names.user})
     if (rules.has_twice(view(id.toString()))) head.doubled = view(id.toString());
   // The other headers are numbers, and a joined one is malformed.
   if (head.client && is_joined_repeat(*head.client)) head.doubled = view(names.client.toString());
   if (head.idempotency_key && is_joined_repeat(*head.idempotency_key))
     head.doubled = view(names.key.toString());
-  head.has_origin = field(names.origin).has_value();
+  head.origin = guard(names.origin);
   head.is_compressed = field(names.encoding).value_or("identity") != "identity";
   head.awaits_continue = !is_old && field(names.expect);
   const auto length = field(kj::HttpHeaderId::CONTENT_LENGTH);

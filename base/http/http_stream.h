@@ -73,8 +73,9 @@ struct HttpHead {
   std::optional<std::string> heartbeats;  // only of a direct peer
   std::optional<std::string> journal;
   std::optional<std::string> lineage;
+  std::optional<std::string> user;
+  std::optional<std::string> origin;
   std::optional<std::string> doubled;  // the name of one of these headers that has come twice
-  bool has_origin = false;
   bool is_compressed = false;
   bool awaits_continue = false;
   bool is_last = false;

@@ -149,13 +149,13 @@ void JsonWriter::integer(std::int64_t value) {
   const std::uint64_t size =
       value < 0 ? 0 - static_cast<std::uint64_t>(value) : static_cast<std::uint64_t>(value);
   const std::string_view digits = digits_of(value, room);
-  size <= kExactMax ? token(digits) : text(digits);
+  size <= kExactMax || !quotes_large_integers ? token(digits) : text(digits);
 }
 
 void JsonWriter::unsigned_integer(std::uint64_t value) {
   std::array<char, 64> room;
   const std::string_view digits = digits_of(value, room);
-  value <= kExactMax ? token(digits) : text(digits);
+  value <= kExactMax || !quotes_large_integers ? token(digits) : text(digits);
 }
 
 void JsonWriter::number(double value) {

@@ -53,6 +53,8 @@ class JsonWriter {
   // key() and the value.
   void field(std::string_view name, std::string_view value) { key(name), text(value); }
   void field(std::string_view name, std::uint64_t value) { key(name), unsigned_integer(value); }
+  // Precondition: another writer has made `json`.
+  void printed_field(std::string_view name, std::string_view json) { key(name), token(json); }
   void flag(std::string_view name, bool value) { key(name), boolean(value); }
   void begin_array(std::string_view name) { key(name), begin_array(); }
   void texts(std::string_view name, const std::vector<std::string>& values) {
@@ -68,6 +70,8 @@ class JsonWriter {
   std::string take_whole() && { return whole(), std::move(text_); }
   // Of the value so far, in bytes.
   std::size_t size() const { return text_.size(); }
+
+  bool quotes_large_integers = true;  // false: the reader rounds no integer
 
  private:
   // What the grammar allows now, beside the end of the open object or array.

@@ -1,8 +1,8 @@
 // What this library shares with that of varve.jar.
 #pragma once
 
+#include "base/fields.h"
 #include "java/native/event_queue.h"
-#include "java/native/fields.h"
 
 namespace varve::hadoop {
 

@@ -27,6 +27,7 @@
 #include "varve/engine.h"
 #include "varve/log_sink.h"
 #include "varve/query.h"
+#include "varve/record_page.h"
 #include "varve/store.h"
 #include "varve/tls_files.h"
 
@@ -132,6 +133,16 @@ class Client {
   virtual QueryWatch watch_query(Bytes question, QueryCompletion on_answer,
                                  SeenAnswer seen = {}) = 0;
 
+  // These three read any RecordState or MapState, at any replica: varve/record_page.h. They wait,
+  // and need the permission to read the log. The errors are those of query(), and
+  // kInvalidArgument: the map or the key does not fit the state; kForeign: the journal was
+  // restored.
+  Result<MapList> list_maps();
+  // `key` is a text such as "17", "worker1" or "7/2", or a list in JSON such as ["a/b",2].
+  Result<FoundRecord> get_record(const std::string& map, const std::string& key,
+                                 RecordForm form = RecordForm::kBytes, Freshness wanted = Latest{});
+  Result<RecordPage> list_records(const PageRequest& request);
+
  protected:
   // One call of submit() or try_submit().
   struct Sending {
@@ -143,9 +154,17 @@ class Client {
   virtual bool send(const Sending& sending, Engine::Completion& done) = 0;
   // Fails on the thread of the completions, because that thread would wait for itself.
   virtual Result<void> check_may_wait() const = 0;
+  // As query(), for a question that Varve itself answers. By default it fails with kRefused.
+  virtual void read_state(Bytes question, Freshness wanted, QueryCompletion done);
 
  private:
+  friend void read_state_at(Client& client, Bytes question, Freshness wanted,
+                            QueryCompletion done) {
+    client.read_state(question, wanted, std::move(done));
+  }
+
   Result<Committed> send_and_wait(const Sending& sending);
+  Result<Answer> read_state_and_wait(const std::string& question, Freshness wanted);
 };
 
 }  // namespace varve

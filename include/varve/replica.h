@@ -180,6 +180,10 @@ struct ReplicaOptions {
   // replaces the member, as `varve journal remove` and `add` would. That needs a majority of the
   // others. A volume that is only not mounted counts as lost. The service founds no journal.
   bool rejoin_if_empty = false;
+  // A replica with a port keeps this much of the newest changes of its maps in memory, for readers
+  // of changes (varve/changes.h). A reader that falls further behind starts over. 0: the replica
+  // keeps none. At most 1 GiB.
+  std::uint64_t changes_bytes_max = 32ull << 20;
 };
 
 // The state as of one transaction. It never changes. Copies of a View share it. What changes later

@@ -49,6 +49,9 @@ struct ServiceOptions {
   // /healthz fails when the replica has hung for this long (docs/operating/failures.md). Choose a
   // time above your longest apply() and upgrade(), and the same time on each host. 1 s .. 24 h
   std::chrono::milliseconds hang_time{30'000};
+  // Web pages of these origins, such as "https://jobs.example.com", may send requests to the HTTP
+  // interface through a proxy (docs/operating/proxy.md).
+  std::vector<std::string> origins{};
 
   // Changes nothing on disk. kInvalidArgument names the line; kIo: the file cannot be read.
   static Result<ServiceOptions> read(const std::string& file);

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <string>
 
-#include "java/native/fields.h"
+#include "base/fields.h"
 #include "varve/error.h"
 #include "varve/log_sink.h"
 #include "varve/state_machine.h"

@@ -8,9 +8,9 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/confidential.h"
+#include "base/fields.h"
 #include "base/out_of_memory.h"
 #include "base/result.h"
-#include "java/native/fields.h"
 #include "varve/gauge_line.h"
 
 namespace varve::java {
@@ -117,6 +117,9 @@ JavaMachine::JavaMachine(SharedObject callbacks, std::string_view traits, std::s
   has_views_ = in.number() != 0;
   has_maps_ = in.number() != 0;
   checksum_names_ = in.texts();
+  if (has_maps_)
+    for (const std::string& name : checksum_names_)
+      maps_.push_back({name, static_cast<Codec>(in.number()), static_cast<Codec>(in.number())});
   CHECK(in.is_complete(), traits.size());
 }
 
@@ -162,7 +165,41 @@ Reply JavaMachine::apply_in_java(TxId txid, Bytes transaction) {
                  : call.invoke(apply_large_, version_now(), number, bytes));
   Reply reply = reply_of({exchange_.data(), exchange_.size()});
   if (large_data != nullptr) reply.data = call.bytes_of(large_data);
+  note_changes(call);
   return reply;
+}
+
+// The transaction has had its effect, so a failure here only loses its changes.
+void JavaMachine::note_changes(JavaCall& call) try {
+  if (notes_ == nullptr) return;
+  const Result<jobject> changes = call.invoke(changes_, static_cast<jlong>(notes_->free_bytes()));
+  if (!changes || *changes == nullptr) return notes_->lose();
+  const std::string fields = call.bytes_of(*changes);
+  for (FieldReader in(fields); in.has_more();)
+    notes_->add({in.number(), in.number() != 0, {as_bytes(in.bytes()), as_bytes(in.bytes())}});
+} catch (const std::bad_alloc&) {
+  notes_->lose();
+}
+
+Result<std::string> JavaMachine::entries(const StateView& view, std::size_t map, Bytes from,
+                                         std::uint32_t count) const {
+  const Result<SharedObject> object = static_cast<const JavaView&>(view).get();
+  JavaCall call(*callbacks_);
+  const Result<jobject> fields =
+      !object ? fail(object.error())
+              : call.invoke(entries_, (*object)->get(), static_cast<jint>(map), as_text(from),
+                            static_cast<jint>(count));
+  // No code of the program runs there, so the heap is full, and another replica may answer.
+  if (!fields) return fail(ErrorCode::kBusy, fields.error().text());
+  return call.bytes_of(*fields);
+}
+
+std::vector<Status::Memory::Map> JavaMachine::usage() const {
+  std::vector<Status::Memory::Map> all;
+  if (!JavaCall(*callbacks_).invoke(usage_)) return all;
+  FieldReader in({exchange_.data(), exchange_.size()});
+  for (const Map& map : maps_) all.push_back({map.name, in.number(), in.number()});
+  return all;
 }
 
 void JavaMachine::upgrade(std::uint32_t to) {
@@ -170,6 +207,7 @@ void JavaMachine::upgrade(std::uint32_t to) {
   const auto change = [&] {
     JavaCall call(*callbacks_);
     or_throw_after_undo(call, call.invoke(upgrade_, static_cast<jint>(to)));
+    note_changes(call);
     return Reply();
   };
   timers_ == nullptr ? change() : timers_->with_undo(change);
@@ -180,6 +218,7 @@ void JavaMachine::expire(std::size_t set, const std::string& key) {
   JavaCall call(*callbacks_);
   or_throw_after_undo(
       call, call.invoke(expire_, version_now(), static_cast<jint>(set), std::string_view(key)));
+  note_changes(call);
 }
 
 // For a call that changes the state. A MapState undoes its own changes.

@@ -18,6 +18,7 @@
 
 #include "java/native/java_call.h"
 #include "java/native/java_timers.h"
+#include "library/records/encoded_maps.h"
 #include "library/state/program/throw_place.h"
 #include "varve/calls.h"
 #include "varve/state_machine.h"
@@ -48,7 +49,7 @@ struct Running {
   static const JavaMachine* machine_in_transaction();
 };
 
-class JavaMachine final : public StateMachine, public KnowsThrowPlaces {
+class JavaMachine final : public StateMachine, public KnowsThrowPlaces, public EncodedMaps {
  public:
   // `traits`: see Callbacks.traits(). `exchange`: the memory of a direct buffer of `callbacks`.
   JavaMachine(SharedObject callbacks, std::string_view traits, std::span<char> exchange);
@@ -76,10 +77,17 @@ class JavaMachine final : public StateMachine, public KnowsThrowPlaces {
   Result<void> load(ImageSource& source) override;
   Result<void> finish_load() override;
 
+  const std::vector<Map>& maps() const override { return maps_; }
+  Result<std::string> entries(const StateView& view, std::size_t map, Bytes from,
+                              std::uint32_t count) const override;
+  std::vector<Status::Memory::Map> usage() const override;
+  void set_notes(ChangeNotes* notes) override { notes_ = notes; }
+
  private:
   class Producer;
   void version_has_changed() override;
   Reply apply_in_java(TxId txid, Bytes transaction);
+  void note_changes(JavaCall& call);
   void expire(std::size_t set, const std::string& key);
   Result<Reply> answer_call(Call& call, Bytes message) const;
   std::shared_ptr<JavaView> with_timers(Result<SharedObject> object);
@@ -97,6 +105,8 @@ class JavaMachine final : public StateMachine, public KnowsThrowPlaces {
   bool validates_ = false;
   bool has_views_ = false;
   bool has_maps_ = false;
+  std::vector<Map> maps_;
+  ChangeNotes* notes_ = nullptr;
   std::vector<std::string> checksum_names_;
   bool has_gauges_ = false;
   std::optional<SubmitterRule<>> submitter_rule_;
@@ -123,6 +133,9 @@ class JavaMachine final : public StateMachine, public KnowsThrowPlaces {
   const JavaMethod expire_{"expire", "(II[B)V"};
   const JavaMethod call_{"call", "(Ljava/lang/Object;J[B[B)[B"};
   const JavaMethod gauges_{"gauges", "(Ljava/lang/Object;)[B"};
+  const JavaMethod entries_{"entries", "(Ljava/lang/Object;I[BI)[B"};
+  const JavaMethod usage_{"usage", "()V"};
+  const JavaMethod changes_{"changes", "(J)[B"};
   const JavaMethod save_{"save", "(I)Ljava/lang/Object;"};
   const JavaMethod next_records_{"nextRecords", "(Ljava/lang/Object;)[B"};
   const JavaMethod reset_{"reset", "(I)V"};

@@ -234,6 +234,27 @@ NATIVE(jbyteArray, nextEntries, jlong handle, jlong patience_ms) {
   });
 }
 
+NATIVE(void, readState, jlong handle, jlong operation, jbyteArray question) {
+  answer(env, [&] {
+    session_of(handle).read_state(unsigned_of(operation), as_bytes(from_java(env, question)));
+    return ok();
+  });
+}
+
+NATIVE(void, openChanges, jlong handle, jbyteArray options, jobject peer, jbyteArray question) {
+  answer(env, [&] {
+    return session_of(handle).open_changes(from_java(env, options),
+                                           std::make_shared<const JavaObject>(env, peer),
+                                           from_java(env, question));
+  });
+}
+
+NATIVE(jbyteArray, nextChanges, jlong handle, jlong patience_ms) {
+  return answer<jbyteArray>(env, [&] {
+    return session_of(handle).changes().next_encoded(std::chrono::milliseconds(patience_ms));
+  });
+}
+
 NATIVE(jobject, view, jlong handle, jboolean latest, jlong txid, jlong within_ms) {
   return ask_replica<jobject>(env, handle, [&](Replica& replica) -> Result<jobject> {
     ASSIGN_OR_RETURN(const View view, std::visit([&](auto wanted) { return replica.view(wanted); },

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/fields.h"
 #include "base/result.h"
-#include "java/native/fields.h"
 #include "library/config/option_table.h"
 
 namespace varve::java {
@@ -100,7 +100,9 @@ Result<ServiceOptions> service_options_of(std::string_view fields) {
                  .node = options.node.value_or(EmbeddedNodeOptions{.tls = options.engine.tls}),
                  .service = {.http = options.http,
                              .http_hosts = options.http_hosts,
-                             .hang_time = options.hang_time},
+                             .api = options.api,
+                             .hang_time = options.hang_time,
+                             .origins = options.origins},
                  .runs_node = options.node.has_value()};
   for (const auto& [name, given] : named.values) {
     TRY(set_by_name(all, name, given, paths_in_a_service(name)));
@@ -111,7 +113,9 @@ Result<ServiceOptions> service_options_of(std::string_view fields) {
   if (all.runs_node) options.node = all.node;
   options.http = all.service.http;
   options.http_hosts = all.service.http_hosts;
+  options.api = all.service.api;
   options.hang_time = all.service.hang_time;
+  options.origins = all.service.origins;
   return options;
 }
 

@@ -159,6 +159,18 @@ Result<void> Session::open_reader(std::string_view options, SharedObject peer,
   return ok();
 }
 
+Result<void> Session::open_changes(std::string_view options, SharedObject peer,
+                                   std::string_view question) {
+  ASSIGN_OR_RETURN(ClientOptions all, client_options_of(options));
+  ASSIGN_OR_RETURN(const state_wire::Question wanted, state_wire::decode_question(question));
+  peer_ = std::move(peer);
+  all.log = log();
+  all.stores = stores();
+  ASSIGN_OR_RETURN(changes_,
+                   ChangeStream::start(std::move(all), {wanted.maps, wanted.token, wanted.form}));
+  return ok();
+}
+
 LogSink Session::log() {
   return [this](LogLevel level, std::string_view line) { events_.log(level, line); };
 }
@@ -325,6 +337,7 @@ Result<void> Session::cut_close_short() {
 void Session::stop() {
   watches_.clear();
   reader_.reset();
+  changes_.reset();
   pulse_.reset();
   service_.reset();
   client_.reset();

@@ -1,4 +1,4 @@
-// The native half of Session.java: a Service with a machine in Java, a Client, or a LogReader.
+// The native half of Session.java: a Service with a machine in Java, a Client, or a reader.
 //
 // Threads: any. Session.java calls stop() when no other call is under way, and then only events().
 // Errors:  those of the library. Transactions and queries are answered in the event queue.
@@ -20,6 +20,7 @@
 #include "java/native/event_queue.h"
 #include "java/native/java_call.h"
 #include "java/native/java_machine.h"
+#include "library/api/change_stream.h"
 #include "varve/client.h"
 #include "varve/engine.h"
 #include "varve/log_reader.h"
@@ -87,7 +88,7 @@ class Pulse {
 
 class Session {
  public:
-  // One of the three, once. `options`: see named_options.h.
+  // One of the four, once. `options`: see named_options.h.
   Result<void> start_replica(std::string_view options, SharedObject callbacks,
                              std::unique_ptr<JavaMachine> machine);
   Result<void> open_client(std::string_view options, SharedObject peer);
@@ -95,6 +96,9 @@ class Session {
   Result<void> open_reader(std::string_view options, SharedObject peer, LogReaderOptions place);
 
   LogReader& reader() { return *reader_; }
+  // `question` is a state_wire::Question for changes, and `options` are those of a client.
+  Result<void> open_changes(std::string_view options, SharedObject peer, std::string_view question);
+  ChangeStream& changes() { return *changes_; }
   EventQueue& events() { return events_; }
 
   // `epoch`: of the Leadership that submits; 0: the endpoint does. False: the queue is full.
@@ -105,6 +109,10 @@ class Session {
   Result<void> query(std::uint64_t operation, const std::string& caller, Bytes question,
                      Freshness wanted);
   Result<void> call(std::uint64_t operation, const std::string& caller, Bytes message);
+  // `question` is a state_wire::Question. Precondition: this is a client.
+  void read_state(std::uint64_t operation, Bytes question) {
+    read_state_at(*client_, question, Latest(), completion_of(operation));
+  }
   // The operation gets an event for each answer, until unwatch().
   Result<void> watch(std::uint64_t operation, Bytes question);
   void unwatch(std::uint64_t operation);
@@ -155,6 +163,7 @@ class Session {
   std::atomic<Service*> started_ = nullptr;  // the listener may ask before service_ is set
   std::unique_ptr<Client> client_;
   std::unique_ptr<LogReader> reader_;
+  std::unique_ptr<ChangeStream> changes_;
   std::map<std::uint64_t, QueryWatch> watches_;  // under mutex_
   std::optional<Pulse> pulse_;
 };

@@ -46,6 +46,15 @@ class StatusWriter {
     json_.end_array();
     json_.field("disk_call_us", status.disk_call_us);
     json_.field("replica_problem", status.replica ? status.replica->problem : "");
+    json_.begin_array("maps");
+    for (const OwnReplica::Map& map : status.replica.value_or(OwnReplica()).maps) {
+      json_.begin_object();
+      json_.field("name", map.name);
+      json_.field("records", map.records);
+      json_.field("bytes", map.bytes);
+      json_.end_object();
+    }
+    json_.end_array();
     json_.end_object();
   }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/host_port.h"
@@ -20,14 +21,17 @@ bool is_found(const std::string* name, std::string& known_by) {
 
 // A certificate with such a name must not match the entry that has the same text.
 bool has_prefix(const std::string& name) {
-  return name.starts_with(kBelow) || name.starts_with(kStatusOnly);
+  return name.starts_with(kBelow) || name.starts_with(kStatusOnly) ||
+         name.starts_with(ProxyEntry::kPrefix);
 }
 
 }  // namespace
 
 PeerList::PeerList(std::vector<std::string> entries) : entries_(std::move(entries)) {
-  for (std::size_t i = 0; i < entries_.size(); ++i)
-    places_.emplace(plain_host_name(entries_[i]), i);
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    const auto place = places_.emplace(plain_host_name(entries_[i]), i).first;
+    if (auto proxy = ProxyEntry::of(place->first)) proxies_.push_back(*std::move(proxy));
+  }
 }
 
 const std::string* PeerList::find(const std::vector<std::string>& names) const {
@@ -83,6 +87,30 @@ PeerRights PeerRoles::of_client(const PeerIdentity* peer) const {
   }
   rights.read = rights.read || readers.find_below(names) != nullptr;
   return rights;
+}
+
+std::optional<PeerRoles::Proxy> PeerRoles::proxy_of(const PeerIdentity* peer) const {
+  if (peer == nullptr) return std::nullopt;
+  for (const PeerList* list : {&writers, &readers})
+    for (const ProxyEntry& entry : list->proxies())
+      if (std::ranges::contains(peer->names(), entry.name))
+        return Proxy{{.write = std::ranges::contains(writers.proxies(), entry),
+                      .read = std::ranges::contains(readers.proxies(), entry),
+                      .admin = false,
+                      .name = entry.name},
+                     entry.domain};
+  return std::nullopt;
+}
+
+bool PeerRoles::is_of_another(const std::string& person, const std::string& domain) const {
+  const std::string name = plain_host_name(person);
+  const auto is_nearer = [&](const ProxyEntry& other) {
+    return other.domain.size() > domain.size() && name.ends_with("." + other.domain);
+  };
+  return std::ranges::any_of(std::array{&writers, &readers, &log_readers}, [&](const auto* list) {
+    return list->find({name}) != nullptr || list->domain_of(name) != nullptr ||
+           std::ranges::any_of(list->proxies(), is_nearer);
+  });
 }
 
 void AmbiguousNames::check(const PeerRoles& roles, const PeerIdentity* peer, const LogSink& log) {

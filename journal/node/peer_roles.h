@@ -2,6 +2,7 @@
 #pragma once
 
 #include <initializer_list>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -9,13 +10,14 @@
 
 #include "base/network.h"
 #include "base/peer_address.h"
+#include "base/proxy_entry.h"
 #include "journal/node/peer_rights.h"
 #include "varve/log_sink.h"
 
 namespace varve {
 
-// Its entries are names, "below:DOMAIN" or "status:NAME". A look-up costs the same for a list of
-// any length.
+// Its entries are names, "below:DOMAIN", "status:NAME" or "proxy:NAME:DOMAIN". A look-up costs the
+// same for a list of any length.
 class PeerList {
  public:
   PeerList() = default;
@@ -31,10 +33,13 @@ class PeerList {
   const std::string* find_status(const std::vector<std::string>& names) const;
   // The entry of the nearest listed domain above this name; null: there is none.
   const std::string* domain_of(const std::string& name) const;
+  // In the order of their entries.
+  const std::vector<ProxyEntry>& proxies() const { return proxies_; }
 
  private:
   std::vector<std::string> entries_;
   std::unordered_map<std::string, std::size_t> places_;  // by the entry in lower case
+  std::vector<ProxyEntry> proxies_;
 };
 
 struct PeerRoles {
@@ -54,6 +59,16 @@ struct PeerRoles {
   // name, so this order must stay: the first entry of `writers` that the certificate has, or else
   // the certificate's first name below a domain of `writers`; then the same with `readers`.
   PeerRights of_client(const PeerIdentity* peer) const;
+
+  // The permissions that a proxy has for each person of its domain.
+  struct Proxy {
+    PeerRights rights;
+    std::string domain;
+  };
+  // By the first entry of `writers` or `readers` that makes this peer a proxy; nullopt: none does.
+  std::optional<Proxy> proxy_of(const PeerIdentity* peer) const;
+  // Whether a certificate, or a person behind a proxy of a nearer domain, may have this name.
+  bool is_of_another(const std::string& person, const std::string& domain) const;
 };
 
 // Warns of a client whose certificate has several names that the lists match. Clients that share

@@ -14,6 +14,7 @@
 #include "library/config/option_checks.h"
 #include "library/config/option_table.h"
 #include "library/config/profile.h"
+#include "library/wire/state_wire.h"
 
 namespace varve {
 
@@ -32,6 +33,40 @@ Result<Answer> Client::call_leader(Bytes message) {
   TRY(check_may_wait());
   return wait_for_completion<Answer>(
       [&](QueryCompletion done) { call_leader(message, std::move(done)); });
+}
+
+void Client::read_state(Bytes /*question*/, Freshness /*wanted*/, QueryCompletion done) {
+  done(fail(ErrorCode::kRefused, "only a client of Client::open() reads records"));
+}
+
+Result<Answer> Client::read_state_and_wait(const std::string& question, Freshness wanted) {
+  TRY(check_may_wait());
+  return wait_for_completion<Answer>(
+      [&](QueryCompletion done) { read_state(as_bytes(question), wanted, std::move(done)); });
+}
+
+Result<MapList> Client::list_maps() {
+  return read_state_and_wait(state_wire::encode({}), Latest()).and_then(state_wire::decode_maps);
+}
+
+Result<FoundRecord> Client::get_record(const std::string& map, const std::string& key,
+                                       RecordForm form, Freshness wanted) {
+  const std::string question = state_wire::encode(
+      {.kind = state_wire::Question::Kind::kRecord, .form = form, .maps = {map}, .key = key});
+  ASSIGN_OR_RETURN(RecordPage page,
+                   read_state_and_wait(question, wanted).and_then(state_wire::decode_page));
+  if (page.records.empty()) return FoundRecord{page.txid, std::nullopt};
+  return FoundRecord{page.txid, std::move(page.records.front().record)};
+}
+
+Result<RecordPage> Client::list_records(const PageRequest& request) {
+  const std::string question = state_wire::encode({.kind = state_wire::Question::Kind::kPage,
+                                                   .form = request.form,
+                                                   .maps = {request.map},
+                                                   .key = request.after,
+                                                   .token = request.next,
+                                                   .limit = request.limit});
+  return read_state_and_wait(question, request.wanted).and_then(state_wire::decode_page);
 }
 
 Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {

@@ -293,10 +293,10 @@ class WholeService final : public Service {
     });
     const std::scoped_lock lock(naming_);
     ASSIGN_OR_RETURN(
-        api_, ApiServer::start(
-                  {options_.api, options_.replica.connections_max, options_.engine.log, &with_http_,
-                   options_.replica.answer_bytes_max, std::move(schemas), hosts_of_api()},
-                  replica_->io_threads(), replica_->entries(), replica_roles()));
+        api_, ApiServer::start({options_.api, options_.replica.connections_max, options_.engine.log,
+                                &with_http_, options_.replica.answer_bytes_max, std::move(schemas),
+                                hosts_of_api(), options_.origins},
+                               replica_->io_threads(), replica_->entries(), replica_roles()));
     api_port_ = api_->port();
     return ok();
   }

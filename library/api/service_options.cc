@@ -89,7 +89,8 @@ Result<ServiceOptions> ServiceOptions::read(const std::string& file) {
                          .http_hosts = config.service.http_hosts,
                          .file = whole_path(file),
                          .api = config.service.api,
-                         .hang_time = config.service.hang_time};
+                         .hang_time = config.service.hang_time,
+                         .origins = config.service.origins};
   options.engine.log = log_to(STDERR_FILENO, LogLevel::kInfo, microseconds_since_1970);
   if (has_node) options.node = config.node;
   return options;

@@ -123,6 +123,12 @@ class ConnectedClient final : public Client {
     const Full waiting = thread_->is_current() ? Full::kPass : Full::kBlock;
     return queue_.submit(submission, done, sending.may_block ? waiting : Full::kRefuse);
   }
+  void read_state(Bytes question, Freshness wanted, QueryCompletion done) override {
+    inbox_.add({.question = std::string(as_text(question)),
+                .wanted = wanted,
+                .done = std::move(done),
+                .is_of_state = true});
+  }
   void submit_within(const Submission& submission, Within deadline, Engine::Completion done);
 
   Result<Answer> ask_without_view(std::string_view question, bool is_call) {

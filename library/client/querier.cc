@@ -17,7 +17,12 @@ namespace {
 constexpr std::chrono::milliseconds kQueryPauseMin{50};
 constexpr std::chrono::milliseconds kQueryPauseMax{500};
 
-bool is_the_querys_own_fault(ErrorCode code) {
+// A reader of changes looks this long for a replica that can continue its cursor (C4).
+constexpr std::chrono::seconds kCursorSearchTime{1};
+
+bool is_the_querys_own_fault(const Query& query, ErrorCode code) {
+  if (query.is_of_state && (code == ErrorCode::kInvalidArgument || code == ErrorCode::kPermission))
+    return true;
   return code == ErrorCode::kRefused || code == ErrorCode::kTooLarge;
 }
 
@@ -114,6 +119,10 @@ void Querier::send() {
     const Error why = connections_.why_none_serves(purpose_);
     while (why.code() != ErrorCode::kBusy && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
+    if (connections_.is_journal_replaced())
+      fail_state_queries(
+          {ErrorCode::kForeign,
+           "the replicas have another journal now, as after a restore: open a new client"});
     return;
   }
   std::vector<submit_wire::Queries> batches(replicas.size());
@@ -132,16 +141,26 @@ void Querier::send() {
       pause(number);
       continue;
     }
+    if (open.query.is_of_state && !replicas[*index].reads_state) {
+      open.tried.push_back(replicas[*index].connection);
+      open.problem = replicas[*index].address + " is older than Varve 0.10.0, and shows no records";
+      unsent_.insert(number);
+      continue;
+    }
     open.connection = replicas[*index].connection;
     open.sending = ++sends_;
     // choose() needs the standbys' heartbeats to learn how far they are.
     if (replicas[*index].state.reign.value == 0 ||
         (open.query.wanted && std::holds_alternative<AtLeast>(*open.query.wanted)))
       connections_.use_standbys(waiter_);
-    batches[*index].all.push_back(
-        {number, open.query.wanted, as_bytes(open.query.question),
-         is_for_calls_ ? submit_wire::Queries::Kind::kCall : submit_wire::Queries::Kind::kQuery, 0,
-         open.query.caller, replicas[*index].note_for(as_bytes(open.query.question))});
+    using Kind = submit_wire::Queries::Kind;
+    const Bytes question = as_bytes(open.query.question);
+    if (open.query.is_of_state)
+      batches[*index].all.push_back({number, open.query.wanted, question, Kind::kOfState});
+    else
+      batches[*index].all.push_back({number, open.query.wanted, question,
+                                     is_for_calls_ ? Kind::kCall : Kind::kQuery, 0,
+                                     open.query.caller, replicas[*index].note_for(question)});
     bytes[*index] += open.query.question.size() + open.query.caller.size();
     if (bytes[*index] >= submit_wire::kPieceBytes ||
         batches[*index].all.size() == submit_wire::kQueryWindow)
@@ -150,7 +169,16 @@ void Querier::send() {
   for (std::size_t index = 0; index < replicas.size(); ++index) flush(index);
 }
 
+void Querier::fail_state_queries(const Error& why) {
+  for (const std::uint64_t number : std::set(unsent_))
+    if (const auto open = open_.find(number); open->second.query.is_of_state)
+      finish(open, fail(why));
+}
+
 void Querier::pause(std::uint64_t number) {
+  if (const auto open = open_.find(number);
+      open->second.expired_at && seams_.clock.now() >= *open->second.expired_at + kCursorSearchTime)
+    return finish(open, fail(ErrorCode::kExpired, open->second.why_expired));
   open_.at(number).tried.clear();
   pausing_.insert(number);
   // The earliest query of a pause decides, so a crowd of refusals costs one search.
@@ -178,7 +206,11 @@ void Querier::on_answers(submit_wire::QueryAnswers answers) {
   for (auto& [number, answer] : answers.all) {
     const auto open = open_.find(number);
     if (open == open_.end() || open->second.connection == 0) continue;  // not in flight now
-    if (answer || is_the_querys_own_fault(answer.error().code()))
+    if (!answer && answer.error().code() == ErrorCode::kExpired && !open->second.expired_at) {
+      open->second.expired_at = seams_.clock.now();
+      open->second.why_expired = answer.error().text();
+    }
+    if (answer || is_the_querys_own_fault(open->second.query, answer.error().code()))
       finish(open, std::move(answer));
     else
       take_back(open, answer.error().text());
@@ -232,6 +264,10 @@ void Querier::fail_late_queries() {
   while (next != open_.end() && seams_.clock.now() >= next->second.since + timeout_) {
     const auto late = next++;
     if (outlasts_timeout(late->second)) continue;
+    if (late->second.expired_at) {  // the timeout is shorter than the search
+      finish(late, fail(ErrorCode::kExpired, late->second.why_expired));
+      continue;
+    }
     finish(late,
            fail(ErrorCode::kBusy,
                 fmt::format("no answer to a {} within {} ms: {}", is_for_calls_ ? "call" : "query",

@@ -48,6 +48,9 @@ class Querier {
     std::vector<std::uint64_t> tried{};  // the connections tried since the last backoff
     std::string problem{};               // why the last attempt failed
     std::uint64_t sending = 0;           // the count of all sends at its last send
+    // When a replica has first said that it cannot continue the cursor of this query.
+    std::optional<std::chrono::nanoseconds> expired_at{};
+    std::string why_expired{};
   };
   using Opens = std::map<std::uint64_t, Open>;
   using Replicas = std::vector<ReplicaConnections::Leading>;
@@ -57,6 +60,7 @@ class Querier {
   Replicas able_replicas() const;
   std::optional<std::size_t> choose(const Replicas& replicas, const Open& open) const;
   void pause(std::uint64_t number);
+  void fail_state_queries(const Error& why);
   bool has_overtaken(const Open& refused) const;
   void on_answers(submit_wire::QueryAnswers answers);
   void take_back(Opens::iterator open, std::string problem);

@@ -65,6 +65,7 @@ class ReplicaConnections {
     std::uint64_t connection;  // a number that no other connection has
     std::size_t call_window = submit_wire::kQueryWindow;
     bool takes_residue_notes = false;
+    bool reads_state = false;
   };
 
   // `journal` is the namespace of the journal. If it is nil, keep_to() sets the namespace, or the
@@ -170,7 +171,8 @@ class ReplicaConnections {
               .channel = *channel,
               .state = *state,
               .connection = connection,
-              .takes_residue_notes = directory && directory->takes_residue_notes};
+              .takes_residue_notes = directory && directory->takes_residue_notes,
+              .reads_state = directory && directory->reads_state};
     }
 
     std::string address;

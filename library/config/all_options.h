@@ -26,6 +26,7 @@ struct AllOptions {
     std::vector<std::string> http_hosts;
     std::string api;
     std::chrono::milliseconds hang_time = ServiceOptions().hang_time;
+    std::vector<std::string> origins{};
   } service;
 
   // False: a service does not use `node`, although its journal has nodes.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/proxy_entry.h"
 #include "base/result.h"
 
 namespace varve {
@@ -50,6 +51,20 @@ bool is_certificate_name(std::string_view text) {
     text.remove_prefix(text.find(':') + 1);
   return is_word(text, 253) && text.front() != '.' && text.front() != '-';
 }
+bool is_client_entry(std::string_view text) {
+  const std::optional<ProxyEntry> proxy = ProxyEntry::of(text);
+  if (!proxy) return is_certificate_name(text);
+  return !proxy->domain.contains(':') && is_certificate_name(proxy->name) &&
+         is_certificate_name(proxy->domain);
+}
+// As a browser sends it, because the two texts are compared.
+bool is_origin(std::string_view text) {
+  const bool is_secure = text.starts_with("https://");
+  if (!is_secure && !text.starts_with("http://")) return false;
+  text.remove_prefix(text.find('/') + 2);
+  return !text.empty() && !text.ends_with(is_secure ? ":443" : ":80") &&
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") == text.npos;
+}
 bool is_elector(std::string_view text) {
   return text == "leases" || text == "caller";
 }
@@ -75,6 +90,12 @@ constexpr OptionRange kNodeName =
     text_range("name", "1 to 64 letters, digits, '.', '-' or '_'", is_node_name);
 constexpr OptionRange kNames =
     text_range("names", "a list of DNS names without wildcards", is_certificate_name);
+constexpr OptionRange kClientNames =
+    text_range("names", "a list of DNS names without wildcards", is_client_entry);
+constexpr OptionRange kOrigins = text_range("origins",
+                                            "a list such as [\"https://jobs.example.com\"]: in "
+                                            "small letters, without a path or a default port",
+                                            is_origin);
 
 #define FIELD(path)                                                          \
   OptionField {                                                              \
@@ -210,13 +231,15 @@ std::vector<OptionRow> make_option_table() {
        "the host of listen, or else this host's name as the journal's address has it."},
       {{FIELD(service.api)}, kAddressOrEmpty,
        "Address of the HTTP interface for clients. Empty: there is none."},
+      {{FIELD(service.origins)}, kOrigins,
+       "Web pages of these origins may send requests to the HTTP interface through a proxy."},
       {{FIELD(service.http)}, kAddressOrEmpty,
        "Address of the replica's metrics alone. Not set: the key http, if the file sets that key "
        "and the journal has no nodes."},
-      {{FIELD(replica.writers)}, kNames,
+      {{FIELD(replica.writers)}, kClientNames,
        "Names of certificates that may submit: clients and all replicas. Not set: a file's "
        "tls.writers."},
-      {{FIELD(replica.readers)}, kNames,
+      {{FIELD(replica.readers)}, kClientNames,
        "Names of certificates that may query. Not set: a file's tls.writers."},
       {{FIELD(replica.replicas), FIELD(client.replicas)}, kAddresses,
        "Addresses of the replicas, for a journal that does not know them."},
@@ -232,6 +255,8 @@ std::vector<OptionRow> make_option_table() {
       {{FIELD(replica.queries_max)}, {"queries", 1, kMi},
        "At most this many queries are without an answer."},
       {{FIELD(replica.answer_bytes_max)}, {"bytes", 1, kGi}, "A query with a larger answer fails."},
+      {{FIELD(replica.changes_bytes_max)}, {"bytes", 0, kGi},
+       "Memory for the newest changes. A reader of changes that falls further behind starts over."},
       {{FIELD(replica.query_time_max)}, time_range(1, kDayMs),
        "A query that runs for longer fails.", {.key = "replica.query_time_ms"}},
       {{FIELD(service.hang_time)}, time_range(1000, kDayMs),

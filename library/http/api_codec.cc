@@ -13,10 +13,12 @@
 #include "base/uuid.h"
 #include "editlog/format/txid_limit.h"
 #include "library/http/open_api.h"
+#include "library/http/state_question.h"
 #include "library/json/json_element.h"
 #include "library/json/record_builder.h"
 #include "library/json/reply_json.h"
 #include "library/state/submit/idempotency_keys.h"
+#include "library/state_reads/state_json.h"
 
 namespace varve {
 namespace {
@@ -136,7 +138,16 @@ ApiResponse failure_of(ApiRoute route, const Error& error, bool is_numbered) {
   const unsigned status = status_for(error.code());
   if (route == ApiRoute::kCall)
     return api_error(status == 503 ? error.with_code(ErrorCode::kOutcomeUnknown) : error, 0, true);
-  return api_error(error, status, is_numbered && status >= 429);
+  const bool is_forgotten = route == ApiRoute::kSubmit && error.code() == ErrorCode::kExpired;
+  return api_error(error, status, is_forgotten || (is_numbered && status >= 429));
+}
+
+template <typename Decoded>
+ApiResponse response_with(const Result<Decoded>& answer) {
+  if (!answer) return api_error(answer.error());
+  JsonWriter json;
+  write_json(*answer, json);
+  return {.body = std::move(json).take_whole() + "\n"};
 }
 
 }  // namespace
@@ -146,8 +157,7 @@ ApiResponse api_error(const Error& error, unsigned status, bool is_in_doubt) {
   json.begin_object();
   json.field("error", to_string(error.code()));
   json.field("text", error.text());
-  json.flag("may_have_taken_effect", is_in_doubt || error.code() == ErrorCode::kOutcomeUnknown ||
-                                         error.code() == ErrorCode::kExpired);
+  json.flag("may_have_taken_effect", is_in_doubt || error.code() == ErrorCode::kOutcomeUnknown);
   if (error.cause() == ErrorCause::kSkipped) json.flag("skipped", true);
   json.end_object();
   return {status != 0 ? status : status_for(error.code()), json.whole() + "\n"};
@@ -210,7 +220,10 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
     const std::string_view pair = rest.substr(0, rest.find('&'));
     rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
     const std::string_view name = pair.substr(0, pair.find('='));
-    if (input.route != ApiRoute::kQuery) return bad_field(name, "no parameter on this route");
+    if (input.route != ApiRoute::kQuery && input.route != ApiRoute::kRecords)
+      return bad_field(name, "no parameter on this route");
+    if (input.route == ApiRoute::kRecords && name != "at_least")
+      return bad_field(name, "only the parameter at_least");
     if (std::ranges::count(names, name) > 0) return bad_field(name, "this parameter only once");
     names.push_back(name);
     TRY(take_parameter(name, pair.substr(std::min(pair.size(), name.size() + 1)), request));
@@ -223,8 +236,11 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
   } else if (input.route == ApiRoute::kSubmit && input.key) {
     ASSIGN_OR_RETURN(request.id, id_of_key(input));
   }
+  request.is_of_state = reads_state(input.route);
   Result<std::string> message =
-      message_of(types_.at(static_cast<std::size_t>(input.route)), input.body);
+      request.is_of_state
+          ? state_question_of(input.route, input.body).transform(state_wire::encode)
+          : message_of(types_.at(static_cast<std::size_t>(input.route)), input.body);
   if (!message && !request.id) return fail(message.error());
   if (message)
     request.bytes = std::move(*message);
@@ -239,6 +255,10 @@ Result<ApiRequest> ApiCodec::decode(const ApiInput& input) const {
 ApiResponse ApiCodec::encode(ApiRoute route, Result<ApiAnswer> result, bool is_numbered) const {
   if (!result) return failure_of(route, result.error(), is_numbered);
   const Answer& answer = result->large ? result->large->answer : *result;
+  if (route == ApiRoute::kMaps) return response_with(state_wire::decode_maps(answer));
+  if (route == ApiRoute::kRecords) return response_with(state_wire::decode_page(answer));
+  if (route == ApiRoute::kChanges)
+    return response_with(state_wire::decode_changes(answer.reply.data));
   std::string headers = result->is_repeat ? "Varve-Repeat: true\r\n" : "";
   const ApiTypes& types = types_.at(static_cast<std::size_t>(route));
   if (!types.request) {

@@ -20,10 +20,28 @@
 
 namespace varve {
 
-enum class ApiRoute : std::uint8_t { kSubmit, kQuery, kCall, kOpenApi, kUnknown };
+enum class ApiRoute : std::uint8_t {
+  kSubmit,
+  kQuery,
+  kCall,
+  kMaps,
+  kRecords,
+  kChanges,
+  kOpenApi,
+  kUnknown
+};
 
-inline constexpr std::array<std::string_view, 4> kApiPaths{"/v1/submit", "/v1/query", "/v1/call",
-                                                           "/v1/openapi.json"};
+inline constexpr std::array<std::string_view, 7> kApiPaths{
+    "/v1/submit",  "/v1/query",   "/v1/call",        "/v1/maps",
+    "/v1/records", "/v1/changes", "/v1/openapi.json"};
+// Varve itself answers such a request, and no function of the program does.
+inline bool reads_state(ApiRoute route) {
+  return route >= ApiRoute::kMaps && route <= ApiRoute::kChanges;
+}
+inline bool only_reads(ApiRoute route) {
+  return route == ApiRoute::kQuery || reads_state(route);
+}
+
 inline constexpr std::size_t kApiBodyLevelsMax = 100;
 // Of the message that a body becomes. Three bytes of JSON can stand for a struct of any size.
 inline constexpr std::size_t kApiMessageBytesMax = 16U << 20;
@@ -34,6 +52,7 @@ inline constexpr std::size_t kApiClientBytesMax = 128;
 inline constexpr std::size_t kApiKeyBytesMax = 255;
 inline constexpr std::uint32_t kApiWaitSeconds = 30;
 inline constexpr std::uint32_t kApiWaitSecondsMax = 300;
+inline constexpr std::chrono::seconds kApiChangeWait{10};
 
 // The types of one route. Without `request` it takes and gives plain bytes.
 struct ApiTypes {
@@ -47,7 +66,7 @@ struct ApiInput {
   std::string_view parameters;             // after the '?'
   std::optional<std::string_view> client;  // the header Varve-Client
   std::optional<std::string_view> number;  // Varve-Number
-  std::string_view peer;                   // the name in the certificate
+  std::string_view peer;                   // the caller's name
   std::string_view body;
   std::optional<std::string_view> key{};         // Idempotency-Key
   std::optional<std::string_view> since{};       // Varve-Since
@@ -66,6 +85,7 @@ struct ApiRequest {
   // The interim responses that the client wants while a query or a call runs.
   std::chrono::milliseconds heartbeat_interval{0};
   std::uint32_t heartbeats = 0;
+  bool is_of_state = false;  // `bytes` are a state_wire::Question
 };
 
 struct ApiAnswer : Answer {

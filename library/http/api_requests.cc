@@ -82,7 +82,7 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::run(ApiRoute route, const ApiRequest
   if (route == ApiRoute::kSubmit && !shared_.writers_line.taken() && takes_write())
     return submit(request);
   if (route == ApiRoute::kSubmit) return submit_later(request);
-  if (route == ApiRoute::kQuery) return read(request);
+  if (only_reads(route)) return read(request);
   return await(timeout_of_run(), ErrorCode::kOutcomeUnknown, [&](Done done) {
     replica_.queries.add({.question = request.bytes,
                           .wanted = Latest(),
@@ -156,7 +156,8 @@ Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness 
                           .wanted = wanted,
                           .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
                           .caller = request.peer,
-                          .is_of_peer = true});
+                          .is_of_peer = true,
+                          .is_of_state = request.is_of_state});
   };
   Result<ApiAnswer> answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);
   const std::chrono::nanoseconds until = clock_.now() + kApiAnswerBudgetTimeout;

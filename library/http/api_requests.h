@@ -54,7 +54,7 @@ class ApiRequests {
 
   // Readers cannot take the memory of writers.
   const AnswerBudget& room_of(ApiRoute route) const {
-    return route == ApiRoute::kQuery ? shared_.budget_of_queries : shared_.budget_of_writes;
+    return only_reads(route) ? shared_.budget_of_queries : shared_.budget_of_writes;
   }
 
  private:

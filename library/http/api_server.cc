@@ -20,9 +20,11 @@
 #include "journal/health/prometheus_writer.h"
 #include "journal/node/connection_limits.h"
 #include "library/http/api_heartbeats.h"
+#include "library/http/proxy_user.h"
 #include "library/port/io_port.h"
 #include "library/port/port_peer.h"
 #include "library/state/submit/idempotency_keys.h"
+#include "library/wire/submit_wire.h"
 
 namespace varve {
 namespace {
@@ -123,13 +125,14 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   Task<void> run_connection(Accepted accepted) {
     using Standing = ConnectionLimits::Standing;
-    Connection peer(accepted, roles_, clock_, all_.logs);
+    Connection peer(accepted, roles_, clock_, all_.logs, true);
     if (peer.has_left()) co_return;
     {
       const std::scoped_lock lock(all_.logging);
       all_.ambiguous_names.check(roles_, peer.identity(), options_.log);
     }
-    const Standing of_others = peer.rights().read ? Standing::kReader : Standing::kStranger;
+    const Standing of_others =
+        peer.rights().read || peer.reads_log() ? Standing::kReader : Standing::kStranger;
     kj::Own<kj::AsyncIoStream> admitted;
     if (peer.user())
       admitted = limits_.admit(
@@ -211,9 +214,9 @@ class ApiServer::OnThread final : public IoPort::Part {
     const ApiJournal journal = current_journal();
     if (response.status == 200)
       if (const Result<void> same = journal.check(head->journal, head->lineage); !same)
-        response = other_journal(same.error(), route != ApiRoute::kQuery);
+        response = other_journal(same.error(), !only_reads(route));
     if ((response.status == 429 || response.status == 504) && peer.rights().write &&
-        route != ApiRoute::kQuery)
+        !only_reads(route))
       shared_.load.turn_away();
     {
       const std::scoped_lock lock(counts_.mutex);
@@ -245,7 +248,7 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   // The response that does not depend on the body, if there is one.
   std::optional<ApiResponse> answer_to_head(Connection& peer, ApiRoute route, const HttpHead& head,
-                                            bool is_numbered) {
+                                            const Result<std::string>& caller, bool is_numbered) {
     if (!peer.user()) return unread_request(peer.user().error(), is_numbered);
     if (!peer.is_admitted)
       return unread_request(
@@ -271,20 +274,23 @@ class ApiServer::OnThread final : public IoPort::Part {
       refused.headers = "Allow: " + method + "\r\n";
       return refused;
     }
-    // A browser names the page in each POST, and would show the operator's certificate for it.
-    if (head.has_origin)
-      return api_error({ErrorCode::kPermission, "Origin: a web page may not send requests here"});
     if (head.doubled)
       return unread_request(
           {ErrorCode::kInvalidArgument, *head.doubled + ": expected this header only once"},
           is_numbered);
+    if (!caller) return api_error(caller.error());
     if (head.is_compressed)
       return api_error(
           {ErrorCode::kInvalidArgument, "Content-Encoding: send the body uncompressed"});
     if (const Result<void> same = current_journal().check(head.journal, head.lineage); !same)
       return other_journal(same.error(), is_numbered);
-    if (is_document && (peer.rights().read || peer.rights().write))
+    if (is_document && (peer.rights().read || peer.rights().write || peer.reads_log()))
       return ApiResponse{.body = codec().open_api()};
+    if (reads_state(route)) {
+      if (peer.reads_log()) return std::nullopt;
+      peer.note_refusal(submit_wire::lack_of_log_permission().text());
+      return api_error(submit_wire::lack_of_log_permission());
+    }
     const bool reads = route == ApiRoute::kQuery;
     if (reads ? peer.rights().read : peer.rights().write) return std::nullopt;
     const std::string why = fmt::format("{} is not among the replica's `{}`",
@@ -299,7 +305,8 @@ class ApiServer::OnThread final : public IoPort::Part {
                                                             ApiRoute route, const HttpHead& head,
                                                             MemoryShare& share) {
     const bool is_numbered = route == ApiRoute::kSubmit && (head.number || head.idempotency_key);
-    std::optional<ApiResponse> early = answer_to_head(peer, route, head, is_numbered);
+    const Result<std::string> caller = caller_of(head, peer, roles_, options_.origins);
+    std::optional<ApiResponse> early = answer_to_head(peer, route, head, caller, is_numbered);
     if (early && head.awaits_continue) co_return std::unexpected(*std::move(early));
     const bool has_body = stream.has_body(head);
     Result<std::string> body =
@@ -310,7 +317,7 @@ class ApiServer::OnThread final : public IoPort::Part {
                          .parameters = head.parameters,
                          .client = head.client,
                          .number = head.number,
-                         .peer = peer.rights().name,
+                         .peer = *caller,
                          .body = *body,
                          .key = head.idempotency_key,
                          .since = head.since,
@@ -330,7 +337,7 @@ class ApiServer::OnThread final : public IoPort::Part {
 
   Task<ApiResponse> answer(Connection& peer, HttpStream& stream, ApiRoute route,
                            const HttpHead& head) {
-    MemoryShare share(route == ApiRoute::kQuery ? all_.query_bytes : all_.write_bytes);
+    MemoryShare share(only_reads(route) ? all_.query_bytes : all_.write_bytes);
     auto request = co_await read_request(peer, stream, route, head, share);
     if (!request) co_return std::move(request.error());
     const bool waits = request->tag != 0;
@@ -361,7 +368,8 @@ class ApiServer::OnThread final : public IoPort::Part {
                                  "`varve ha status` says why"),
                             request.id.has_value());
     kj::Promise<Result<ApiAnswer>> running = requests_.run(route, request);
-    if (request.tag != 0)  // or a client that has left would keep its place for minutes
+    if (request.tag != 0 ||
+        route == ApiRoute::kChanges)  // or a client that has left would keep its place for minutes
       running = running.exclusiveJoin(stream.when_input_ends().then([]() -> Result<ApiAnswer> {
         return fail(ErrorCode::kBusy, "the wait has ended, because its connection closes");
       }));
@@ -414,7 +422,7 @@ class ApiServer::OnThread final : public IoPort::Part {
   Task<Result<ApiAnswer>> when_given_up(HttpStream& stream, ApiRoute route) {
     co_await clock_.after(std::chrono::seconds(1));
     co_await stream.when_input_ends();
-    co_return fail(route == ApiRoute::kQuery ? ErrorCode::kBusy : ErrorCode::kOutcomeUnknown,
+    co_return fail(only_reads(route) ? ErrorCode::kBusy : ErrorCode::kOutcomeUnknown,
                    "the port is crowded, and this connection closes");
   }
 

@@ -28,6 +28,7 @@ class ApiServer {
     std::uint64_t answer_bytes_max = 0;
     std::array<SchemaInfo, 3> schemas{};  // see ApiCodec
     PageHosts hosts{};                    // beside the names in the replica's certificate
+    std::vector<std::string> origins{};   // as ServiceOptions::origins
   };
 
   // kIo: the address cannot be bound.

@@ -10,6 +10,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/kj_text.h"
+#include "library/wire/state_wire.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -31,9 +32,11 @@ class OpenApiWriter {
       route(ApiRoute::kSubmit, "Commit a transaction", routes[0]);
       route(ApiRoute::kQuery, "Read the state, or wait until the answer changes", routes[1]);
       route(ApiRoute::kCall, "Send the leader a request that is not logged", routes[2]);
+      state_routes();
     });
     object("components/schemas", [&] {
       error_type();
+      state_types();
       // NOLINTNEXTLINE(modernize-loop-convert): each one may add others
       for (std::size_t i = 0; i < named_.size(); ++i) {
         const Named named = named_[i];
@@ -119,9 +122,11 @@ class OpenApiWriter {
       parameter("Idempotency-Key", "header",
                 "Instead of a number: a random name of this write. With another body it gets 422.",
                 [&] { text(fmt::format("^.{{1,{}}}$", kApiKeyBytesMax)); });
-    } else if (which == ApiRoute::kQuery) {
+    }
+    if (which == ApiRoute::kQuery || which == ApiRoute::kRecords)
       parameter("at_least", "query", "A state with this txid is new enough.",
                 [&] { integer(0, kExactMax); });
+    if (which == ApiRoute::kQuery) {
       parameter("tag", "query", "Wait until the answer has another tag.",
                 [&] { text("^[0-9a-fA-F]{16}$"); });
       parameter("wait", "query", "With a tag: for at most so many seconds.",
@@ -165,10 +170,14 @@ class OpenApiWriter {
         json_.texts("required", {"txid", "code"});
       });
     });
+    error_response();
+  }
+
+  void error_response() {
     object("default", [&] {
       json_.field("description", "An error");
       response_headers(false);
-      content(true, [&] { json_.field("$ref", "#/components/schemas/Varve_Error"); });
+      content(true, [&] { own_type("Varve_Error"); });
     });
   }
 
@@ -182,6 +191,106 @@ class OpenApiWriter {
         plain("skipped", "boolean");
       });
       json_.texts("required", {"error", "text", "may_have_taken_effect"});
+    });
+  }
+
+  // The document is open to each client, so it does not describe the records themselves (C8).
+  void state_route(ApiRoute which, const char* summary, const Fill& request, const char* response) {
+    const std::string_view path = kApiPaths.at(static_cast<std::size_t>(which));
+    const Fill post = [&] {
+      json_.field("operationId", path.substr(path.rfind('/') + 1));
+      json_.field("summary", summary);
+      parameters(which);
+      object("requestBody", [&] { content(true, [&] { own_object(request, {}); }); });
+      object("responses", [&] {
+        object("200", [&] {
+          json_.field("description", "The answer");
+          response_headers(false);
+          content(true, [&] { own_type(response); });
+        });
+        error_response();
+      });
+    };
+    member(path, [&] { object("post", post); });
+  }
+
+  void state_routes() {
+    const auto flags = [this] {
+      plain("secrets", "boolean");
+      plain("plain_integers", "boolean");
+    };
+    const Fill of_records = [&] {
+      plain("map", "string");
+      any_values({"key", "after"});
+      plain("next", "string");
+      member("limit", [&] { integer(1, kPageRecordsMax); });
+      flags();
+    };
+    const Fill of_changes = [&] {
+      list("maps", [&] { json_.field("type", "string"); });
+      plain("cursor", "string");
+      member("wait", [&] { integer(0, state_wire::kWaitMax.count()); });
+      flags();
+    };
+    state_route(ApiRoute::kMaps, "List the maps with their sizes", [] {}, "Varve_Maps");
+    state_route(ApiRoute::kRecords, "Get one record, or a page of a map", of_records, "Varve_Page");
+    state_route(ApiRoute::kChanges, "Copy the maps, and follow their changes", of_changes,
+                "Varve_Changes");
+  }
+
+  void state_types() {
+    const auto type = [this](const char* name, const std::vector<std::string>& required,
+                             const Fill& properties) {
+      member(name, [&] { own_object(properties, required); });
+    };
+    const auto count = [this](const char* name) {
+      member(name, [&] { type_of(capnp::schema::Type::UINT64); });
+    };
+    type("Varve_Map", {"name", "records"}, [&] { plain("name", "string"), count("records"); });
+    type("Varve_Maps", {"txid", "maps"}, [&] {
+      count("txid");
+      list("maps", [&] { own_type("Varve_Map"); });
+    });
+    type("Varve_Record", {"key", "record"}, [&] { any_values({"key", "record"}); });
+    type("Varve_Page", {"txid", "records"}, [&] {
+      count("txid");
+      list("records", [&] { own_type("Varve_Record"); });
+      plain("next", "string");
+    });
+    type("Varve_Change", {"map", "key"}, [&] {
+      plain("map", "string");
+      any_values({"key", "record", "before"});
+      plain("erased", "boolean");
+    });
+    type("Varve_Transaction", {"txid", "changes"}, [&] {
+      count("txid");
+      plain("copy", "boolean");
+      plain("time", "string");
+      plain("submitter", "string");
+      list("changes", [&] { own_type("Varve_Change"); });
+    });
+    type("Varve_Changes", {"starts_over", "transactions", "txid", "exact", "cursor"}, [&] {
+      plain("starts_over", "boolean");
+      list("transactions", [&] { own_type("Varve_Transaction"); });
+      count("txid");
+      plain("exact", "boolean");
+      plain("cursor", "string");
+    });
+  }
+
+  void own_object(const Fill& properties, const std::vector<std::string>& required) {
+    json_.field("type", "object");
+    object("properties", properties);
+    if (!required.empty()) json_.texts("required", required);
+  }
+  void own_type(const std::string& name) { json_.field("$ref", "#/components/schemas/" + name); }
+  void any_values(std::initializer_list<const char*> names) {
+    for (const char* name : names) member(name, [] {});
+  }
+  void list(const char* name, const Fill& items) {
+    member(name, [&] {
+      json_.field("type", "array");
+      object("items", items);
     });
   }
 
@@ -274,7 +383,7 @@ class OpenApiWriter {
     };
     switch (type.which()) {
       case Kind::VOID:
-        return json_.field("type", "null");
+        return void_type(is_field);
       case Kind::BOOL:
         return json_.field("type", "boolean");
       case Kind::INT8:
@@ -324,9 +433,21 @@ class OpenApiWriter {
     json_.field("type", "string");
     json_.field("pattern", pattern);
   }
+  // An answer has null, which Go cannot tell from a missing field unless it keeps the raw text.
+  void void_type(bool is_field) {
+    if (!is_field) return json_.field("type", "null");
+    json_.texts("type", {"object", "null"});
+    json_.field("maxProperties", std::uint64_t{0});
+    json_.field("description", "Has no value: send {} or null.");
+    json_.field("x-go-type", "json.RawMessage");
+    json_.flag("x-go-type-skip-optional-pointer", true);
+    json_.flag("x-omitempty", true);
+  }
+
   // See JsonWriter for the numbers that are texts.
   void number_or_text(const char* type, const char* pattern) {
     json_.texts("type", {type, "string"});
+    if (std::string_view(type) == "integer") json_.field("x-go-type", "json.Number");
     json_.field("pattern", pattern);
   }
 

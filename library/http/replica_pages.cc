@@ -206,6 +206,9 @@ OwnReplica ReplicaMirror::look(Time at) const {
   using std::chrono::seconds;
   const std::scoped_lock lock(mutex_);
   OwnReplica own;
+  if (status_)
+    for (const Status::Memory::Map& map : status_->memory.maps)
+      own.maps.push_back({map.name, map.records, map.bytes});
   const TxId applying = applying_();
   if (!status_) {
     own.problem = load_progress_.empty() ? "it waits for the journal" : load_progress_;

@@ -1,6 +1,7 @@
 #include "library/json/element.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -56,6 +57,11 @@ std::string digits_of_integer(std::string_view number) {
   if (digits.empty()) return "0";
   if (zeros < 0 || zeros > 20) return {};
   return sign + digits.append(static_cast<std::size_t>(zeros), '0');
+}
+
+std::string hex_of(Bytes bytes) {
+  const auto* const first = reinterpret_cast<const unsigned char*>(bytes.data());
+  return fmt::format("{:02x}", fmt::join(first, first + bytes.size(), ""));
 }
 
 std::optional<std::string> bytes_from_hex(std::string_view digits) {

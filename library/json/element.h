@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "varve/detail/message_limits.h"
 
 namespace varve {
@@ -131,5 +132,6 @@ std::string digits_of_integer(std::string_view number);
 
 // nullopt unless the text is pairs of hexadecimal digits.
 std::optional<std::string> bytes_from_hex(std::string_view digits);
+std::string hex_of(Bytes bytes);
 
 }  // namespace varve

@@ -7,19 +7,34 @@
 
 namespace varve {
 
-PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs)
+PortPeer::PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs,
+                   bool takes_proxies)
     : roles_(roles),
       clock_(clock),
       logs_(logs),
-      user_(roles.check_user == nullptr ? ok() : roles.check_user(*accepted.stream)),
-      permissions_(user_ ? roles.of_client(accepted.identity.get())
-                         : PeerRights{false, false, false, ""}),
-      label_(peer_label(accepted, permissions_.name)),
-      identity_(kj::mv(accepted.identity)) {}
+      takes_proxies_(takes_proxies),
+      user_(roles.check_user == nullptr ? ok() : roles.check_user(*accepted.stream)) {
+  if (user_) look_up(accepted.identity.get());
+  label_ = peer_label(accepted, permissions_.name);
+  identity_ = kj::mv(accepted.identity);
+}
+
+void PortPeer::look_up(const PeerIdentity* identity) {
+  std::optional<PeerRoles::Proxy> proxy = takes_proxies_ ? roles_.proxy_of(identity) : std::nullopt;
+  permissions_ = proxy ? proxy->rights : roles_.of_client(identity);
+  proxy_domain_ = proxy ? proxy->domain : "";
+  reads_log_ = identity == nullptr
+                   ? !roles_.secured
+                   : !proxy && roles_.log_readers.find(identity->names()) != nullptr;
+}
 
 bool PortPeer::keeps_rights() {
-  const PeerRights before = std::exchange(permissions_, roles_.of_client(identity()));
-  return permissions_.includes(before) && (before.name.empty() || permissions_.name == before.name);
+  const PeerRights before = permissions_;
+  const bool read_log = reads_log_;
+  const std::string domain = proxy_domain_;
+  look_up(identity());
+  return permissions_.includes(before) && (reads_log_ || !read_log) &&
+         (before.name.empty() || (permissions_.name == before.name && proxy_domain_ == domain));
 }
 
 void PortPeer::note_refusal(std::string_view why) const {
@@ -28,8 +43,7 @@ void PortPeer::note_refusal(std::string_view why) const {
 
 Error PortPeer::shown(const Error& error) const {
   if (!is_confidential(error.text())) return error;
-  if (identity() == nullptr || roles_.log_readers.find(identity()->names()) != nullptr)
-    return revealed(error);
+  if (reads_log_) return revealed(error);
   // The replica logs its own failures, but not the exception of a query or a call.
   if (error.code() == ErrorCode::kRefused && error.cause() != ErrorCause::kSkipped)
     logs_.withheld.note(clock_.now(), label_, error.text());

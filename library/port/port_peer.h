@@ -28,7 +28,9 @@ struct PeerLogs {
 class PortPeer {
  public:
   // Takes the identity out of `accepted`. The other three outlive this object. `roles` may change.
-  PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs);
+  // Only the HTTP port takes proxies.
+  PortPeer(Accepted& accepted, const PeerRoles& roles, Clock& clock, PeerLogs& logs,
+           bool takes_proxies = false);
   ~PortPeer() noexcept {}  // NOLINT(modernize-use-equals-default): its members may throw
   KJ_DISALLOW_COPY(PortPeer);
 
@@ -38,6 +40,10 @@ class PortPeer {
   const Result<void>& user() const { return user_; }
   bool has_left() const { return !user_ && user_.error().code() == ErrorCode::kClosed; }
   const PeerRights& rights() const { return permissions_; }
+  // Whether the peer may see the records of all users. A proxy never may.
+  bool reads_log() const { return reads_log_; }
+  // Of the people for whom the peer speaks, with rights(). Empty: the peer is no proxy.
+  const std::string& proxy_domain() const { return proxy_domain_; }
   const std::string& label() const { return label_; }
 
   // After a change of the roles. False: the connection must end. The program must not see a name
@@ -49,13 +55,18 @@ class PortPeer {
   Error shown(const Error& error) const;
 
  private:
+  void look_up(const PeerIdentity* identity);
+
   const PeerRoles& roles_;
   Clock& clock_;
   PeerLogs& logs_;
+  const bool takes_proxies_;
   const Result<void> user_;
-  PeerRights permissions_;
-  const std::string label_;
-  const kj::Own<PeerIdentity> identity_;
+  PeerRights permissions_{false, false, false, ""};
+  bool reads_log_ = false;
+  std::string proxy_domain_;
+  std::string label_;
+  kj::Own<PeerIdentity> identity_;
 };
 
 }  // namespace varve

@@ -20,6 +20,7 @@
 
 namespace varve {
 
+class View;
 struct QueryReads;
 
 // A call without `wanted` asks with this question for the schema of transactions. The answer has
@@ -42,6 +43,9 @@ struct Query {
   bool is_of_peer = false;      // `done` decides what the peer may see of an error (Q13)
   std::stop_token abandoned{};  // nobody waits for the answer any more, so the query does not run
   std::uint64_t wall_us = 0;    // for query_time(); the runner sets it
+  // The question is a state_wire::Question. StateReads gives it the function that answers.
+  bool is_of_state = false;
+  std::function<Result<Reply>(const View&)> read_state{};
 };
 
 // Takes the calls out of the queries.

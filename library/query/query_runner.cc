@@ -63,6 +63,7 @@ Result<Reply> reply_of(const char* what, const std::function<Result<Reply>()>& p
 }
 
 Result<Reply> run_query(const StateMachine& machine, const View& view, const Query& query) {
+  if (query.read_state) return query.read_state(view);
   const StateView& state = *view.state();
   QueryScope scope(machine, state, facts_of_state_in(view), query.caller, query.wall_us,
                    query.reads.get());
@@ -110,7 +111,8 @@ struct QueryRunner::Work {
         item.reply = fail(ErrorCode::kClosed, "its client has gone");
       else
         item.reply = program(view, item.query);
-      if (item.reply && item.reply->data.size() > bytes_max)
+      // Varve bounds its own answers, and must not split a record or a transaction.
+      if (item.reply && item.reply->data.size() > bytes_max && !item.query.is_of_state)
         item.reply = fail(ErrorCode::kTooLarge,
                           fmt::format("the answer has {} bytes; the limit is {} (answer_bytes_max)",
                                       item.reply->data.size(), bytes_max));

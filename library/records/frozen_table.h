@@ -27,6 +27,7 @@ class FrozenTable final {
   // `index` is that of a KeySource.
   const FrozenReader& reader(std::size_t index) const { return *trees_.at(index).reader; }
 
+  const RecordSource& source() const { return trees_.front().source; }
   std::vector<RecordProducer> parts() const;
   // Names each key of the map and of its indexes that has changed since an older freeze of that
   // map. The key is a KeySpan.

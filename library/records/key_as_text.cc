@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "base/text_parts.h"
 #include "library/records/key_copier.h"
 #include "library/records/key_slots.h"
 #include "varve/detail/key_text.h"
@@ -56,13 +57,18 @@ KeyCopy key_of_text(std::string_view text, const TreeLayout& layout) {
     layout.parts[0].type->read(text, copier);
     return object;
   }
+  std::vector<std::string> parts;
+  while (parts.size() + 1 < layout.count && text.contains('/'))
+    parts.emplace_back(take_until(text, "/"));
+  parts.emplace_back(text);
+  return key_of_texts(parts, layout);
+}
+
+KeyCopy key_of_texts(std::span<const std::string> parts, const TreeLayout& layout) {
+  if (parts.size() != layout.count) return {};
   KeyParts key;
-  for (unsigned i = 0; i < layout.count; ++i) {
-    const std::size_t end = i + 1 == layout.count ? text.size() : text.find('/');
-    if (end == std::string_view::npos || !add_typed_part(key, text.substr(0, end), layout.parts[i]))
-      return {};
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  for (unsigned i = 0; i < layout.count; ++i)
+    if (!add_typed_part(key, parts[i], layout.parts[i])) return {};
   return KeyCopy(key);
 }
 

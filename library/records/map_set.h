@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "library/records/change_notes.h"
 #include "library/records/record_table.h"
 #include "varve/record_state.h"
 
@@ -65,6 +66,14 @@ class MapSet {
   // True within a transaction, and within the program's reset() and finish_load().
   bool runs_program() const { return is_in_transaction() || is_rebuilding_; }
   bool is_undoing() const { return phase_ == Phase::kUndo; }
+  // `notes` gets the changes of each later transaction that is not undone. Null: nobody does.
+  void set_notes(ChangeNotes* notes) { notes_ = notes; }
+  ChangeNotes* notes() const { return notes_; }
+  // Comes before each change of a map. Outside a transaction no undo log names the changed keys.
+  void note_change() {
+    if (phase_ == Phase::kOutside && notes_ != nullptr) notes_->lose();
+  }
+
   // An allocation has failed within the change of a tree, which may be half changed now.
   void note_tear() { is_torn_ = true; }
   bool is_torn() const { return is_torn_; }
@@ -115,6 +124,7 @@ class MapSet {
   Phase phase_ = Phase::kOutside;
   bool is_torn_ = false;
   Bytes applied_;
+  ChangeNotes* notes_ = nullptr;
 };
 
 }  // namespace varve::detail

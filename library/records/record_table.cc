@@ -214,6 +214,7 @@ bool RecordTable::may_keep(const Cell<Bytes>& old) const {
 void RecordTable::prepare_change(KeySpan key, const TreePlace& place) {
   if (set_.is_in_transaction() && !cleared_)
     undo_.note(key, place.is_found ? record_cell(place.leaf, place.index) : nullptr);
+  set_.note_change();
   freeze_for_loops();
 }
 
@@ -336,6 +337,7 @@ void RecordTable::clear() {
   loaded_checksum_ = loaded_bytes_ = 0;
   // The index of a torn map may have an entry that the map lacks.
   if (tree_.root() == nullptr && !set_.is_torn()) return;
+  set_.note_change();
   freeze_for_loops();
   change_trees([this] { clear_trees(); });
 }
@@ -362,6 +364,7 @@ void RecordTable::clear_trees() {
 
 void RecordTable::commit() {
   if (undo_.entries().empty() && !cleared_) return;
+  if (set_.notes() != nullptr) note_changes(*set_.notes());
   if (follower_ != nullptr && cleared_) {
     follower_->on_new_content();
     for (auto at = TreeCursor::at_rank(tree_.root(), 0); at.leaf != nullptr; at.step())

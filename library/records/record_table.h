@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "library/records/change_notes.h"
 #include "library/records/loop_start.h"
 #include "library/records/table_index.h"
 #include "library/records/undo_log.h"
@@ -70,6 +71,7 @@ class RecordTable final {
   void commit();
   void undo();
   void forget_undo();
+  bool is_value() const { return is_value_; }
   capnp::StructSchema type() const { return check_.type(); }
   std::unique_ptr<const FrozenTable> freeze();
   void load(ImageSource& source, const ImageSource::Section& section);
@@ -141,6 +143,8 @@ class RecordTable final {
   void count_in(const Cell<Bytes>& cell, Bytes record);
   void count_out(const Cell<Bytes>& cell);
   void keep_tree();
+  void note_changes(ChangeNotes& notes) const;
+  void note_cleared(ChangeNotes& notes, const UndoLog::FirstEntries& noted) const;
   RunLoader::KeyOf key_of_stored() const;
 
   MapSet& set_;

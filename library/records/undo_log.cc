@@ -27,17 +27,23 @@ void UndoLog::note(KeySpan key, const Cell<Bytes>* old) {
   ++count_;  // last, because each allocation may throw
 }
 
-void UndoLog::compact() {
-  std::vector<const Entry*> by_key;
-  by_key.reserve(count_);
+UndoLog::FirstEntries UndoLog::first_of_each_key() const {
+  FirstEntries by_key;
   for (const Entry& entry : entries()) by_key.push_back(&entry);
-  std::ranges::stable_sort(by_key, [](const Entry* one, const Entry* other) {
-    return compare_keys(one->key.parts(), other->key.parts()) < 0;
+  std::ranges::sort(by_key, [](const Entry* one, const Entry* other) {
+    const int order = compare_keys(one->key.parts(), other->key.parts());
+    return order != 0 ? order < 0 : one < other;
   });
+  const auto later = std::ranges::unique(by_key, [](const Entry* one, const Entry* other) {
+    return compare_keys(one->key.parts(), other->key.parts()) == 0;
+  });
+  by_key.erase(later.begin(), later.end());
+  return by_key;
+}
+
+void UndoLog::compact() {
   UndoLog kept;
-  for (const Entry* entry : by_key) {
-    if (kept.count_ > 0 && compare_keys(kept.entries_.back().key.parts(), entry->key.parts()) == 0)
-      continue;
+  for (const Entry* entry : first_of_each_key()) {
     kept.entries_.emplace_back(*entry).offset = kept.copies_.size();
     ++kept.count_;
     const Bytes record = record_of(*entry);

@@ -5,6 +5,7 @@
 // Bound:   when the copies have grown by a factor, only the first entry of each key stays.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -29,6 +30,9 @@ class UndoLog {
   void note(KeySpan key, const Cell<Bytes>* old);
   // The oldest first.
   std::span<const Entry> entries() const { return {entries_.data(), count_}; }
+  // The entries that count, in the order of their keys.
+  using FirstEntries = boost::container::small_vector<const Entry*, 8>;
+  FirstEntries first_of_each_key() const;
   // Empty: the map lacked the key.
   Bytes record_of(const Entry& entry) const {
     return {entry.lent != nullptr ? entry.lent : copies_.data() + entry.offset, entry.bytes};

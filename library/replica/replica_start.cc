@@ -102,6 +102,9 @@ Task<Result<void>> start_core(Seams seams, const ReplicaParts& parts, kj::Own<Li
   serving.door = parts.door;
   serving.http = parts.host.http;
   serving.io = parts.io;
+  // Without a port nobody can read the changes.
+  if (listener.get() != nullptr || parts.host.http != nullptr)
+    serving.changes_bytes_max = roles.changes_bytes_max;
   serving.election = {started.name,
                       started.address,
                       roles.priority,

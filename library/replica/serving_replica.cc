@@ -57,6 +57,13 @@ ServingReplica::ServingReplica(Seams seams, JournalOpener opener, LeaderConfig c
       election_(seams, core_, options_.election) {
   core_.set_call_load([this] { return own_load() += context_.standbys.read(seams_.clock.now()); },
                       [this] { return wait_causes_.recent(seams_.clock.now()); });
+  core_.changes()->set_bytes_max(options_.changes_bytes_max);
+  state_reads_.emplace(
+      seams.clock,
+      StateReads::Replica{machine, core_.changes(), [this] { return core_.applied(); },
+                          [this] { return core_.when_applied(); },
+                          [this](Query query) { queries_.ask({std::move(query)}); }},
+      options_.queries.queries_max);
   election_.look_for_hang_with([this] { return stuck_threads(); });
 }
 
@@ -272,6 +279,9 @@ void ServingReplica::query(std::vector<Query> queries) {
   std::erase_if(queries, [](const Query& query) { return !query.wanted; });
   for (const Query& query : queries)
     if (!query.own_function) ++(query.is_call ? counts_.calls : counts_.queries);
+  for (Query& query : queries)
+    if (query.is_of_state) state_reads_->take(std::exchange(query, {.is_of_state = true}));
+  std::erase_if(queries, std::mem_fn(&Query::is_of_state));
   take_calls_of_peers(take_calls(queries));
   queries_.ask(std::move(queries));
 }
@@ -330,6 +340,7 @@ void ServingReplica::close_requests() {
   if (caller_.get() != nullptr) caller_->close();
   calls_.runner().close();
   changes_.close();
+  state_reads_->close();
   queries_.close();
 }
 

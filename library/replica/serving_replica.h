@@ -27,6 +27,7 @@
 #include "library/roles/replica_core.h"
 #include "library/server/request_counts.h"
 #include "library/server/submit_service.h"
+#include "library/state_reads/state_reads.h"
 #include "library/timers/wait_causes.h"
 
 namespace varve {
@@ -47,6 +48,7 @@ struct ServingOptions {
   std::shared_ptr<ReignDoor> door{};  // for the Reign of a call
   SharedWithHttp* http = nullptr;
   IoThreads* io = nullptr;  // outlives the replica; null: the loop serves all connections
+  std::size_t changes_bytes_max = 0;
 };
 
 class ServingReplica final : public QueryTaker {
@@ -125,7 +127,8 @@ class ServingReplica final : public QueryTaker {
   SubmitQueue& users_queue_;
   StateMachine& machine_;
   std::optional<SubmitQueue> own_queue_;
-  Tasks wakes_;  // the pending wake-ups of own_queue_
+  Tasks wakes_;                            // the pending wake-ups of own_queue_
+  std::optional<StateReads> state_reads_;  // its queries run on the workers
   WatchedWorkers query_workers_;
   WatchedWorkers call_workers_;
   QueryRunner queries_;

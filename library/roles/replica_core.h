@@ -123,6 +123,7 @@ class ReplicaCore final : public LeaderOwner {
   kj::Promise<void> when_applied() { return applied_.wait(); }
   // Of the journal, since load().
   Uuid namespace_id() const { return namespace_id_; }
+  const std::shared_ptr<ChangeRing>& changes() const { return state_.changes(); }
   const ClientTable& clients() const { return state_.clients(); }
   TxId suspect() const { return state_.suspect(); }
   const std::shared_ptr<const SubmissionGate>& gate() const { return state_.program().gate(); }

@@ -42,7 +42,7 @@ kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries, bool i
     if (query.kind == Kind::kCall)
       window_ = submit_wire::kQueryWindow +
                 (is_of_replica ? submit_wire::kReplicaCallWindow : submit_wire::kQueryWindow);
-    if (query.kind <= Kind::kCall) ++wanted;
+    if (!submit_wire::Queries::is_of_watch(query.kind)) ++wanted;
   }
   auto again = [this, &queries, is_of_replica] { return take(queries, is_of_replica); };
   if (wanted > window_) return answered_.wait().then(kj::mv(again));
@@ -59,6 +59,11 @@ kj::Promise<void> QuerySession::take(const submit_wire::Queries& queries, bool i
 
 void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) {
   for (const submit_wire::Queries::One& query : queries.all) {
+    const bool is_of_state = query.kind == submit_wire::Queries::Kind::kOfState;
+    if (is_of_state && !reads_log_) {
+      add_answer(query.number, fail(submit_wire::lack_of_log_permission()), false);
+      continue;
+    }
     if (const Result<void> fits = check_residue(query); !fits) {
       add_answer(query.number, fail(fits.error()), false);
       continue;
@@ -70,7 +75,7 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
       one.within = std::min(one.within, most);
     };
     if (wanted) std::visit(shorten, *wanted);
-    if (query.kind >= submit_wire::Queries::Kind::kWatch) {
+    if (submit_wire::Queries::is_of_watch(query.kind)) {
       watch(query, wanted);
       continue;
     }
@@ -83,7 +88,8 @@ void QuerySession::run(const submit_wire::Queries& queries, bool is_of_replica) 
                  .is_call = is_call,
                  .caller = std::string(is_call && is_of_replica ? query.caller : peer_),
                  .is_of_client = is_call && !is_of_replica,
-                 .abandoned = ended_.get_token()});
+                 .abandoned = ended_.get_token(),
+                 .is_of_state = is_of_state});
   }
   CHECK(unanswered_ <= window_, unanswered_);
 }

@@ -34,8 +34,13 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
 
   // `thread`, `channel` and `shown` must outlive the session. `peer` is the name in the peer's
   // certificate. `shown` gives what the peer may see of an error.
-  QuerySession(SessionThread& thread, StreamChannel& channel, std::string peer, const Shown& shown)
-      : thread_(thread), channel_(channel), peer_(std::move(peer)), shown_(shown) {}
+  QuerySession(SessionThread& thread, StreamChannel& channel, std::string peer, bool reads_log,
+               const Shown& shown)
+      : thread_(thread),
+        channel_(channel),
+        peer_(std::move(peer)),
+        reads_log_(reads_log),
+        shown_(shown) {}
   ~QuerySession() noexcept;
   KJ_DISALLOW_COPY(QuerySession);
 
@@ -74,6 +79,7 @@ class QuerySession final : public std::enable_shared_from_this<QuerySession> {
   QueryTaker& runner_ = thread_.shared.queries;
   StreamChannel& channel_;
   const std::string peer_;
+  const bool reads_log_;
   const Shown& shown_;
   std::size_t unanswered_ = 0;
   std::size_t window_ = submit_wire::kQueryWindow;  // more from the first call on

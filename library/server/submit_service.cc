@@ -112,15 +112,15 @@ void SubmitService::OnThread::serve(Accepted accepted) {
     all_.ambiguous_names_.check(roles_, peer->identity(), all_.seams_.log);
   }
   std::string name = rights.name.empty() ? address_of_peer(*accepted.stream) : rights.name;
-  Standing standing = rights.read ? Standing::kReader : Standing::kStranger;
+  Standing standing = rights.read || peer->reads_log() ? Standing::kReader : Standing::kStranger;
   if (rights.write) standing = Standing::kWriter;
   // Replicas may use the connections that are reserved.
   if (rights.write && is_replica(*peer)) standing = Standing::kNeeded;
   // A client learns its permissions from the greeting. So a connection also ends when its peer
   // gains the second permission, and the next greeting tells that (U16).
   const auto has_both = [peer] { return peer->rights().read && peer->rights().write; };
-  const auto may_stay = [peer, has_both, had_both = has_both()] {
-    return peer->keeps_rights() && has_both() == had_both;
+  const auto may_stay = [peer, has_both, had_both = has_both(), had_log = peer->reads_log()] {
+    return peer->keeps_rights() && has_both() == had_both && peer->reads_log() == had_log;
   };
   kj::Own<kj::AsyncIoStream> stream =
       all_.limits_.admit(kj::mv(accepted.stream), std::move(name), standing, may_stay, nullptr,
@@ -169,7 +169,7 @@ Task<void> SubmitService::OnThread::run(kj::Own<kj::AsyncIoStream> stream,
   const auto session = std::make_shared<SubmitSession>(thread_, kj::mv(stream));
   kj::Promise<Error> running = session->run(
       peer->rights(), [this, &peer] { return is_replica(*peer); },
-      [&peer](const Error& error) { return peer->shown(error); });
+      [&peer](const Error& error) { return peer->shown(error); }, peer->reads_log());
   const Error ended = co_await kj::mv(running);
   if (ended.code() != ErrorCode::kClosed && !session->is_probe()) peer->note_refusal(ended.text());
 }

@@ -84,8 +84,9 @@ SubmitSession::~SubmitSession() noexcept {
 }
 
 Task<Error> SubmitSession::run(PeerRights rights, std::function<bool()> is_replica,
-                               QuerySession::Shown shown) {
+                               QuerySession::Shown shown, bool reads_log) {
   permissions_ = rights;
+  reads_log_ = reads_log;
   // A replica passes the error on, and decides for its own client.
   shown_ = [this, shown = std::move(shown)](const Error& error) {
     return is_trusted() ? error : shown(error);
@@ -118,7 +119,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
   const bool is_reader = std::holds_alternative<submit_wire::QueryHello>(message);
   is_probe_ = hello != nullptr && hello->submitter.is_nil();
   // Only `readers` may query, and only `writers` may submit (Q5).
-  if (!(is_reader ? rights.read : rights.write))
+  if (!(is_reader ? rights.read || reads_log_ : rights.write))
     co_return fail(submit_wire::lack_of_permission(is_reader));
   if (!is_reader && hello == nullptr)
     co_return fail(ErrorCode::kDamaged, "the first message is no Hello");
@@ -126,7 +127,7 @@ Task<Result<void>> SubmitSession::greet(const PeerRights& rights) {
     co_return fail(peer_is_too_old("this client"));
   serves_both_ = rights.read && rights.write;  // U16
   claims_to_be_replica_ = submit_wire::claims_to_be_replica(first);
-  queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, shown_);
+  queries_ = std::make_shared<QuerySession>(thread_, channel_, rights.name, reads_log_, shown_);
   if (hello != nullptr) begin_submitting(*hello);
   co_return ok();
 }
@@ -154,6 +155,7 @@ Task<void> SubmitSession::send_state() {
       directory.serves_both = serves_both_;
       directory.passes_calls = context_.passes_calls;
       directory.takes_residue_notes = true;
+      directory.reads_state = true;
       submit_wire::send(channel_, std::move(directory));
     }
     const submit_wire::ReplicaState state = thread_.state();
@@ -196,6 +198,7 @@ Result<void> SubmitSession::check_permissions(const submit_wire::Message& messag
   if (const auto* queries = std::get_if<submit_wire::Queries>(&message);
       queries != nullptr && queries_) {
     for (const submit_wire::Queries::One& query : queries->all) {
+      if (query.kind == submit_wire::Queries::Kind::kOfState) continue;  // it fails on its own
       const bool is_call = query.kind == submit_wire::Queries::Kind::kCall;
       if (!(is_call ? permissions_.write : permissions_.read))
         return fail(ErrorCode::kPermission,

@@ -42,7 +42,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   // `is_replica` says whether the certificate is that of a replica that is known now.
   // `shown` gives what a client may see of an error (Q13).
   Task<Error> run(PeerRights rights, std::function<bool()> is_replica,
-                  QuerySession::Shown shown = std::identity());
+                  QuerySession::Shown shown = std::identity(), bool reads_log = false);
   bool is_probe() const { return is_probe_; }
 
  private:
@@ -94,6 +94,7 @@ class SubmitSession final : public std::enable_shared_from_this<SubmitSession> {
   std::shared_ptr<QuerySession> queries_;  // null before the greeting, and after the end
   bool is_probe_ = false;
   PeerRights permissions_;
+  bool reads_log_ = false;
   std::function<bool()> is_replica_;
   QuerySession::Shown shown_;
   bool claims_to_be_replica_ = false;

@@ -25,6 +25,7 @@ constexpr std::uint64_t kGreetingKnowsSkips = 4;
 constexpr std::uint64_t kOffers = 1 | 2 | 8 | 16;
 constexpr std::uint64_t kOfPassedCalls = 4;
 constexpr std::uint64_t kOfResidueNotes = 32;
+constexpr std::uint64_t kOfStateReads = 64;
 // In the form of an entry: its digest and its submitter come before its bytes.
 constexpr std::uint32_t kEntryHasName = 0x100;
 // In the form of an entry, or in the kind of a query: a ResidueNote comes right after the head.
@@ -296,9 +297,10 @@ class MessageReader {
       const auto head = take<QueryHead>();
       const std::chrono::milliseconds within(head.within_ms);
       const auto kind = static_cast<Queries::Kind>(head.kind & ~kHasResidueNote);
-      require(head.form <= Form::kSchema && kind <= Queries::Kind::kRepeatingWatch &&
-                  (!has_tag(kind) || head.form != Form::kSchema),
-              "a query has an unknown form");
+      require(
+          head.form <= Form::kSchema && kind <= Queries::Kind::kOfState &&
+              (head.form != Form::kSchema || (!has_tag(kind) && kind != Queries::Kind::kOfState)),
+          "a query has an unknown form");
       require(head.size <= kQuestionBytesMax, "a question is too large");
       require((head.form == Form::kAtLeast || head.at_least.value == 0) &&
                   (head.form != Form::kSchema || head.within_ms == 0),
@@ -401,7 +403,8 @@ void send_numbered(StreamChannel& channel, const Message& message, std::uint64_t
   }
   if (const auto* directory = std::get_if<Directory>(&message))
     head.number = kOffers | (directory->passes_calls ? kOfPassedCalls : 0) |
-                  (directory->takes_residue_notes ? kOfResidueNotes : 0);
+                  (directory->takes_residue_notes ? kOfResidueNotes : 0) |
+                  (directory->reads_state ? kOfStateReads : 0);
   if (kind == Kind::kHello || kind == Kind::kQueryHello)
     head.number |= kGreetingMark | kGreetingKnowsSkips;
   if (const auto* beat = std::get_if<Heartbeat>(&message); beat != nullptr && beat->report) {
@@ -489,6 +492,7 @@ Result<Message> decode_with_head(const StreamMessage& received) {
     if ((head.number & kOffers) != kOffers) return fail(peer_is_too_old("the replica"));
     directory->passes_calls = (head.number & kOfPassedCalls) != 0;
     directory->takes_residue_notes = (head.number & kOfResidueNotes) != 0;
+    directory->reads_state = (head.number & kOfStateReads) != 0;
   }
   if (auto* beat = message && head.number != 0 ? std::get_if<Heartbeat>(&*message) : nullptr)
     beat->report =
@@ -518,6 +522,12 @@ Error lack_of_permission(bool to_query) {
   return {ErrorCode::kPermission,
           fmt::format("no name in this certificate may {}: add one to the replica's `{}`",
                       to_query ? "query" : "submit", to_query ? "readers" : "writers")};
+}
+
+Error lack_of_log_permission() {
+  return {ErrorCode::kPermission,
+          "records and changes need the permission to read the log: see `varve cluster client "
+          "--read-log`"};
 }
 
 }  // namespace varve::submit_wire

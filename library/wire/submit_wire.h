@@ -112,7 +112,9 @@ struct Queries {
     kWatch,    // is answered when the answer has another tag; it does not count against the window
     kUnwatch,  // ends the watch of that number, and gets no answer
     kRepeatingWatch,  // a kWatch that continues after an answer: see answers_left_after()
+    kOfState,         // a state_wire::Question; only for a replica that reads its state for clients
   };
+  static bool is_of_watch(Kind kind) { return kind >= Kind::kWatch && kind != Kind::kOfState; }
   struct One {
     std::uint64_t number = 0;
     std::optional<Freshness> wanted;  // nullopt: the query asks for the schema of the questions
@@ -162,6 +164,7 @@ struct Directory {
   bool passes_calls = false;
   // Varve 0.9.0 does not take a ResidueNote. This flag travels in the StreamHead too.
   bool takes_residue_notes = false;
+  bool reads_state = false;  // the same for a query of the kind kOfState
   bool operator==(const Directory&) const = default;
 };
 
@@ -201,5 +204,7 @@ bool is_from_old_release(const StreamMessage& first, bool is_probe);
 
 // A replica's refusal of a peer that may not query, or may not submit (Q5).
 Error lack_of_permission(bool to_query);
+// The same for a question about the state (C8).
+Error lack_of_log_permission();
 
 }  // namespace varve::submit_wire

@@ -83,6 +83,7 @@ if(TARGET varve)
     simulate/actions.cc
     simulate/age.cc
     simulate/apply_failures.cc
+    simulate/changes.cc
     simulate/checkers.cc
     simulate/clock_trial.cc
     simulate/copies.cc

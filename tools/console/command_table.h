@@ -15,6 +15,7 @@ struct CommandTask {
 // `varve --help` lists its commands under these headings.
 inline constexpr CommandTask kCommandTasks[] = {
     {"Look at edit logs and images", " log image "},
+    {"Look at the live state", " state "},
     {"Look at the past", " explain replay report serve "},
     {"Operate journals and replicas", " journal ha "},
     {"Send requests", " submit query call "},
@@ -46,6 +47,11 @@ inline constexpr std::string_view kCommandExamples[] = {
     "image check /var/lib/rm/images",
     "image export /var/lib/rm/images -o image.json",
     "image import image.json new-images",
+
+    "state list --profile cluster/profile.toml",
+    "state get --profile cluster/profile.toml jobs 17",
+    "state cat --profile cluster/profile.toml jobs",
+    "state follow --profile cluster/profile.toml jobs workers",
 
     "explain application_1772352000000_0001 /var/lib/rm/journal",
     "replay /var/lib/rm/journal --to 2026-03-01T08:00 -o past",

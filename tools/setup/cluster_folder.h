@@ -62,10 +62,11 @@ struct ClusterOrder {
   bool may_write = false;
   bool may_read_log = false;
   AuthorityStage stage = AuthorityStage::kTrust;
-  bool new_keys = false;              // with the new authority
-  std::string balancer;               // as typed; empty: as the folder has it
-  std::string arbiter;                // of a pair; empty: none
-  std::optional<std::string> domain;  // that gets the rights in place of the clients
+  bool new_keys = false;                 // with the new authority
+  std::string balancer;                  // as typed; empty: as the folder has it
+  std::string arbiter;                   // of a pair; empty: none
+  std::optional<std::string> domain;     // that gets the rights in place of the clients
+  std::optional<std::string> proxy_for;  // the clients are proxies for the people of this domain
 };
 
 struct ClusterFiles {

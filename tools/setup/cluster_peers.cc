@@ -10,6 +10,7 @@
 
 #include "base/os_error.h"
 #include "base/path.h"
+#include "base/proxy_entry.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
 #include "journal/quorum/election/arbiter.h"
@@ -169,6 +170,21 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
   return ok();
 }
 
+// The replicas would refuse each person whose name a certificate may have.
+Result<void> grant_to_people(ClusterFolder& folder, const std::string& typed) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> domain, typed_names({typed}));
+  for (const std::string& name : folder.all_names())
+    if (name.ends_with("." + domain.front()))
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("--proxy-for {}: the certificate {} is below that domain; give people "
+                      "a domain of their own",
+                      domain.front(), name));
+  for (auto* list : {&folder.done.change.readers, &folder.done.change.writers})
+    for (std::string& name : *list) name = ProxyEntry{name, domain.front()}.text();
+  return ok();
+}
+
 // Precondition: the configurations are not replaced yet.
 Result<void> check_permissions(ClusterFolder& folder) {
   std::vector<AllOptions> configs;
@@ -281,6 +297,7 @@ Result<ClusterFiles> add_cluster_clients(const ClusterOrder& order) {
     if (folder.is_host(name))
       return fail(wrong_host(name, "a client cannot have the name of a host"));
   if (order.domain) TRY(grant_to_domain(folder, *order.domain));
+  if (order.proxy_for) TRY(grant_to_people(folder, *order.proxy_for));
   TRY(check_permissions(folder));
   TRY(spread_change(folder));
   for (const std::string& name : folder.done.clients)

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/path.h"
+#include "base/proxy_entry.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
 #include "journal/node/peer_roles.h"
@@ -75,7 +76,8 @@ std::vector<std::string> entries_at_nodes(const AllOptions& config, const PeerCh
   const PeerList known = all_entries(config);
   std::vector<std::string> entries;
   for (const auto* names : {&change.readers, &change.writers})
-    for (const std::string& name : *names) {
+    for (const std::string& entry : *names) {
+      const std::string name = ProxyEntry::of(entry).value_or({entry, ""}).name;
       const std::string* domain = name.starts_with(kBelow) ? &name : known.domain_of(name);
       entries.push_back(domain == nullptr ? kStatusOnly + name : *domain);
     }
@@ -186,7 +188,11 @@ AllOptions changed_config(AllOptions config, const PeerChange& change) {
   std::set<std::string> removed = plain_names(change.removed);
   for (const std::string& name : change.removed)
     removed.insert(kStatusOnly + plain_host_name(name));
-  const auto is_removed = [&](auto& name) { return removed.contains(plain_host_name(name)); };
+  const auto is_removed = [&](const std::string& entry) {
+    const std::string plain = plain_host_name(entry);
+    const std::optional<ProxyEntry> proxy = ProxyEntry::of(plain);
+    return removed.contains(plain) || (proxy && removed.contains(proxy->name));
+  };
   std::erase_if(config.node.admins, is_removed);
   for (auto* list : {&config.node.writers, &config.node.readers, &config.replica.writers,
                      &config.replica.readers}) {

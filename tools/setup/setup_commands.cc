@@ -335,6 +335,12 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
       ->type_name("DOMAIN");
   client.add_flag("--read-log", user.may_read_log,
                   "it may read the log and the images, which have the data of all clients");
+  client
+      .add_option(
+          "--proxy-for", user.proxy_for,
+          "it is an HTTP proxy, and has these permissions only for people below this domain")
+      ->type_name("DOMAIN")
+      ->excludes("--below", "--read-log");
   add_valid_for(client, user);
 
   CLI::App& remove = *group.add_subcommand(

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "base/proxy_entry.h"
 #include "base/result.h"
 #include "tools/setup/host_config.h"
 
@@ -55,6 +56,11 @@ Result<std::vector<std::string>> typed_names(const std::vector<std::string>& wor
   std::vector<std::string> names;
   std::set<std::string> seen;
   for (const std::string& typed : words) {
+    if (const auto proxy = is_for_permissions ? ProxyEntry::of(typed) : std::nullopt) {
+      ASSIGN_OR_RETURN(const auto both, typed_names({proxy->name, proxy->domain}));
+      names.push_back(ProxyEntry{both.front(), both.back()}.text());
+      continue;
+    }
     const std::string prefix = is_for_permissions && typed.starts_with(kBelow) ? kBelow : "";
     const Result<HostPort> host = typed_host(typed.substr(prefix.size()));
     if (!host || host->port != 0)

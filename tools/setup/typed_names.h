@@ -19,7 +19,8 @@ Error wrong_host(const std::string& typed, std::string_view why);
 // For a message: "a, b, c". A long list ends with "and 7 more".
 std::string some_names(std::vector<std::string> names);
 
-// DNS names without ports, each one once. In a list of rights a name may begin with kBelow.
+// DNS names without ports, each one once. In a list of rights a name may begin with kBelow,
+// or may be a ProxyEntry.
 Result<std::vector<std::string>> typed_names(const std::vector<std::string>& words,
                                              bool is_for_permissions = false);
 // Appends the typed hosts to `all`, each with a port.

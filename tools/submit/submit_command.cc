@@ -20,6 +20,7 @@
 #include "journal/kinds/replica_survey.h"
 #include "tools/console/exit_status.h"
 #include "tools/submit/log_schema.h"
+#include "tools/submit/replica_options.h"
 #include "tools/submit/reply_printer.h"
 #include "tools/submit/request_reader.h"
 #include "tools/view/journal_run.h"
@@ -57,12 +58,8 @@ Examples:
   varve call --profile cluster/worker1/profile.toml '{}')";
 
 // Of the three commands.
-struct RequestOptions {
-  std::string noun;  // "transaction", "question" or "call"
-  JournalOptions common;
+struct RequestOptions : ReplicaAccess {
   std::vector<std::string> requests;
-  std::vector<std::string> replicas;
-  std::uint64_t timeout_s = 30;
   EntryLimit limit;
   bool text = false;
   bool hex = false;
@@ -102,33 +99,9 @@ Result<void> learn_query_schema(Client& client, bool of_calls, RequestReader& re
   return reader.use_schema(schema.compiled, schema.transaction_type);
 }
 
-Result<JournalUrl> journal_of_replicas(const RequestOptions& options) {
-  const std::string& word = options.common.journal;
-  const bool is_place = word.starts_with('/') || word.starts_with('.') ||
-                        ::access(word.c_str(), F_OK) == 0 ||
-                        (word.find("://") != std::string::npos && !word.starts_with('{'));
-  if (!is_place)
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format(
-            "no journal is named: {} is no address; use --journal, --profile or VARVE_PROFILE",
-            word));
-  ASSIGN_OR_RETURN(JournalUrl url, typed_journal(options.common.journal));
-  if (replicas_meet_at(url) || !options.replicas.empty()) return url;
-  return fail(ErrorCode::kInvalidArgument,
-              fmt::format("{} does not know its replicas: name them with --replica HOST:PORT. If "
-                          "that is a {}, name the journal with --journal",
-                          options.common.journal, options.noun));
-}
-
 Result<std::unique_ptr<Client>> open_command_client(const RequestOptions& asked,
                                                     const JournalUrl& url, ReplyPrinter& printer) {
-  const JournalOptions& common = asked.common;
-  ClientOptions options;
-  if (replicas_meet_at(url)) options.journal = common.journal;
-  options.replicas = asked.replicas;
-  options.tls = {common.tls_certificate, common.tls_key, common.tls_authorities};
-  options.patience = std::chrono::seconds(asked.timeout_s);
+  ClientOptions options = client_options_of(asked, url);
   options.queue_bytes_max = UINT64_MAX;  // the printer has the bound
   options.log = [&printer](LogLevel level, std::string_view line) {
     if (level == LogLevel::kError) printer.say(line);
@@ -239,26 +212,12 @@ int run_query(const RequestOptions& options) {
 void add_request_options(CLI::App& command, RequestOptions& options, const char* argument,
                          const std::string& schema) {
   const std::string one = "a " + options.noun;
-  command
-      .add_option("JOURNAL", options.common.journal,
-                  "the journal's address: quorum://HOST:PORT,.../NAME, or that of a store or a "
-                  "directory")
-      ->required();
+  add_replica_options(command, options);
   command.add_option(argument, options.requests,
                      "as JSON, by " + schema + "; default: all of standard input");
   CLI::Option* text = command.add_flag(
       "--text", options.text, one + " is the bytes of an argument or a line, and not JSON");
   command.add_flag("--hex", options.hex, one + " is bytes in hexadecimal digits")->excludes(text);
-  command
-      .add_option("--replica", options.replicas,
-                  "a replica that the journal does not know; may be given several times")
-      ->type_name("HOST:PORT")
-      ->allow_extra_args(false);
-  command
-      .add_option("--timeout", options.timeout_s,
-                  "give up when " + one + " has no answer for this long; default: 30 s")
-      ->type_name("SECONDS")
-      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{86400}).description(""));
   command
       .add_option("--entry-size", options.limit.bytes_max,
                   "refuse " + one + " with more text; default: 160MiB")
@@ -271,7 +230,7 @@ void add_request_options(CLI::App& command, RequestOptions& options, const char*
 }  // namespace
 
 void add_submit_command(CLI::App& app, Command& chosen) {
-  const auto options = std::make_shared<RequestOptions>(RequestOptions{.noun = "transaction"});
+  const auto options = std::make_shared<RequestOptions>(RequestOptions{{"transaction"}});
   CLI::App* command = app.add_subcommand(
       "submit", "Hand transactions to the replica that leads, and print its replies");
   command->footer(kSubmitFooter + 1);
@@ -281,7 +240,7 @@ void add_submit_command(CLI::App& app, Command& chosen) {
 }
 
 void add_query_command(CLI::App& app, Command& chosen) {
-  const auto options = std::make_shared<RequestOptions>(RequestOptions{.noun = "question"});
+  const auto options = std::make_shared<RequestOptions>(RequestOptions{{"question"}});
   CLI::App* command =
       app.add_subcommand("query", "Ask a replica about its state, and print the answers");
   command->footer(kQueryFooter + 1);
@@ -303,8 +262,8 @@ void add_query_command(CLI::App& app, Command& chosen) {
 }
 
 void add_call_command(CLI::App& app, Command& chosen) {
-  const auto options =
-      std::make_shared<RequestOptions>(RequestOptions{.noun = "call", .calls = true});
+  const auto options = std::make_shared<RequestOptions>(RequestOptions{{"call"}});
+  options->calls = true;
   CLI::App* command = app.add_subcommand(
       "call", "Send the leader a request that is not logged, such as a heartbeat");
   command->footer(kCallFooter + 1);

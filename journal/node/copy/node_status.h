@@ -142,6 +142,12 @@ struct OwnReplica {
   std::string journal;  // its name
   std::string problem;  // why it does not serve; empty: it leads, or follows closely
   bool found_member_without_copy = false;  // at its start, when this node had none
+  struct Map {
+    std::string name;
+    std::uint64_t records = 0;
+    std::uint64_t bytes = 0;
+  };
+  std::vector<Map> maps{};  // of its state
 };
 
 struct NodeStatus {

@@ -17,6 +17,9 @@
 namespace varve {
 namespace {
 
+// A start notes only the changes of this last part of the log, so that a long replay costs no more.
+constexpr std::uint64_t kNotedReplayUs = 30'000'000;
+
 // With this code a start tries no older image.
 Error as_refusal(const Error& error) {
   return error.with_code(ErrorCode::kRefused);
@@ -26,13 +29,16 @@ Error as_refusal(const Error& error) {
 
 void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journal& journal,
                      TxId skip) {
+  maps_ = dynamic_cast<RecordMaps*>(&machine_);
   set_owned(true);
+  changes_->belong_to(journal.namespace_id(), journal.lineage(), applied_);
+  const std::uint64_t now_us = seams.clock.wall_us();
+  noted_from_us_ = now_us - std::min(now_us, kNotedReplayUs);
   options_ = options;
   skip_ = skip;
   program_.set_build(options.build);
   if (!seams_) seams_.emplace(seams);
   if (sampler_ == nullptr) sampler_ = std::make_unique<ViewSampler>(seams, machine_);
-  maps_ = dynamic_cast<RecordMaps*>(&machine_);
   if (maps_ != nullptr && upkeep_ == nullptr)
     upkeep_ = std::make_unique<MapUpkeep>(seams, *maps_, [this] { return is_good(); });
   notes_.open(seams, options, journal.namespace_id(), journal.lineage());
@@ -50,6 +56,15 @@ void LiveState::set_owned(bool is_owned) {
   if (is_owned) std::atomic_ref(hooks.loop_thread).store(number_of_this_thread());
   const std::atomic_ref engines(hooks.engines);
   is_owned ? ++engines : --engines;
+  if (changes_->bytes_max() == 0) return;
+  ChangeNotes* const notes = is_owned ? &change_notes_ : nullptr;
+  if (maps_ != nullptr) detail::MapSet::of(*maps_).set_notes(notes);
+  if (encoded_maps_ != nullptr) encoded_maps_->set_notes(notes);
+}
+
+void LiveState::end_changes(const TransactionCursor& transaction) {
+  changes_->add(change_notes_, transaction.txid(), transaction.wall_us(), transaction.submitter());
+  change_notes_.clear();
 }
 
 void LiveState::set_loading(bool is_loading) {
@@ -62,7 +77,9 @@ std::optional<detail::MapUsage> LiveState::map_usage() const {
 
 Status::Memory LiveState::memory() const {
   Status::Memory memory{.allocator_bytes = detail::mapped_bytes_of_maps()};
-  if (maps_ == nullptr || !loaded_ || (failure_ && !failure_->is_undone)) return memory;
+  if (!loaded_ || (failure_ && !failure_->is_undone)) return memory;
+  if (encoded_maps_ != nullptr) memory.maps = encoded_maps_->usage();
+  if (maps_ == nullptr) return memory;
   for (const detail::RecordTable* map : detail::MapSet::of(*maps_).maps()) {
     const detail::MapUsage usage = map->usage();
     memory.maps.push_back({map->name(), usage.records, usage.record_bytes});
@@ -77,6 +94,7 @@ void LiveState::forget() {
   awaits_own_skips_ = false;
   unconfirmed_.reset();
   failure_.reset();
+  changes_->restart(TxId());  // no view comes before begin_at(), so no cursor has expired yet
   on_change_();
 }
 
@@ -94,6 +112,8 @@ void LiveState::begin_at(LogPosition position) {
   checksums_.begin_at(position.txid);
   growth_ = LogGrowth(position.txid);
   notes_.begin_at(position.txid);
+  changes_->restart(position.txid);
+  change_notes_.clear();
   on_change_();
 }
 
@@ -167,18 +187,22 @@ bool LiveState::run(const TransactionCursor& transaction, const std::function<vo
   hooks.txid = txid;
   hooks.submitter = transaction.submitter();
   hooks.has_undone = false;
+  const bool is_old = is_starting_ && transaction.wall_us() < noted_from_us_;
+  change_notes_.set_bytes_max(is_old ? 0 : changes_->bytes_max());
   try {
     const ApplyScope applying(machine_, txid);
     const ResidueScope residue(program_.residue().in_apply());
     function();
     changed_at_ = txid;
     program_.facts().count_input(transaction, false);
+    end_changes(transaction);
     if (!awaits_own_skips_ && !unconfirmed_) notes_.note_applied(txid);
   } catch (...) {
     ApplyFailure failure = failure_of_apply(txid);
     failure.is_undone = hooks.has_undone;
     note_failure(std::move(failure), transaction);
     hooks.wall_us = wall_us_before;
+    change_notes_.clear();
   }
   hooks.submitter = {};
   notes_.leave();
@@ -276,6 +300,7 @@ bool LiveState::apply_record(FrameKind kind, const TransactionCursor& record) {
   {
     const ApplyScope settling(machine_, txid);
     program_.residue().settle();
+    end_changes(record);
   }
   if (kind == FrameKind::kFeatureVersion) return apply_feature_version(record);
   if (kind == FrameKind::kExpiry) return apply_expiry(record);

@@ -23,8 +23,10 @@
 #include "editlog/format/frame.h"
 #include "fsimage/image_directory.h"
 #include "journal/journal.h"
+#include "library/records/encoded_maps.h"
 #include "library/state/apply/apply_cost.h"
 #include "library/state/apply/apply_failure.h"
+#include "library/state/apply/change_ring.h"
 #include "library/state/apply/later_records.h"
 #include "library/state/apply/map_upkeep.h"
 #include "library/state/image/image_gate.h"
@@ -165,6 +167,8 @@ class LiveState {
   std::optional<detail::MapUsage> map_usage() const;
   Status::Memory memory() const;
 
+  // A worker may still read the ring after the end of this object.
+  const std::shared_ptr<ChangeRing>& changes() const { return changes_; }
   LogGrowth& growth() { return growth_; }
   ApplyCost& cost() { return cost_; }
   const ApplyCost& cost() const { return cost_; }
@@ -196,6 +200,7 @@ class LiveState {
   static void nothing() {}
   void set_owned(bool is_owned);
   void set_loading(bool is_loading);
+  void end_changes(const TransactionCursor& transaction);
   void stop_as_outdated(TxId txid, std::string why);
   const Skip* known_skip_of(TxId txid);
   ClientTable::Request request_of(const TransactionCursor& transaction) const;
@@ -210,6 +215,10 @@ class LiveState {
 
   StateMachine& machine_;
   RecordMaps* maps_ = nullptr;  // the machine, if it is a RecordState; set by open()
+  EncodedMaps* const encoded_maps_ = EncodedMaps::of(machine_);
+  const std::shared_ptr<ChangeRing> changes_ = std::make_shared<ChangeRing>();
+  ChangeNotes change_notes_;         // of the transaction that is being applied
+  std::uint64_t noted_from_us_ = 0;  // a start notes no change of an older transaction
   ClientTable clients_;
   ProgramState program_;
   ApplyNotes notes_;

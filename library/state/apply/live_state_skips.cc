@@ -91,6 +91,7 @@ void LiveState::skip(const TransactionCursor& transaction, const Skip& skip) {
     const Expiry expiry = decode_expiry(transaction.bytes()).value_or(Expiry());
     if (detail::TimerSet* set = detail::TimerSet::find(machine_, expiry.set))
       for (const Expiry::Due& due : expiry.timers) set->expire(due, true);
+    end_changes(transaction);
   }
   if (transaction.kind() == FrameKind::kData) program_.note_transaction();
   program_.facts().count_input(transaction, true);

@@ -216,6 +216,7 @@ constexpr auto kAtTheEnd = std::to_array<Checker>({
     queries_are_answered,
     due_timers_expire,
     watchers_have_the_newest_answer,
+    mirrors_have_the_newest_state,
     the_running_backup_catches_up,
     check_each_step,
     verify_finds_no_damage,

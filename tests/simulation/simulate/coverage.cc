@@ -43,6 +43,7 @@ constexpr auto kExclusions = std::to_array<Exclusion>({
     {"forward", "disks-go-back", "a replica that forwards counts on what the log has lost"},
     {"queries", "disks-go-back", "a standby answers with what the log has lost"},
     {"watches", "disks-go-back", "a standby answers with what the log has lost"},
+    {"changes", "disks-go-back", "a standby answers with what the log has lost"},
     {"services", "disks-go-back", "no replica outlives the disk of its own host"},
     {"shared", "files-vanish", kNoOwnFiles},
     {"shared-elect", "files-vanish", kNoOwnFiles},

@@ -235,6 +235,7 @@ constexpr auto kFeatures = std::to_array<Feature>({
     {"latest", 60, 0, read_latest},
     {"queries", 50, 0, nullptr, ask_queries},
     {"watches", 40, 0, nullptr, begin_watches},
+    {"changes", 40, 0, size_the_ring, begin_mirrors},
     {"workers", 40, 0, nullptr, send_heartbeats},
     {"log-reader", 40, 0, read_the_log},
     {"running-backup", 40, 0, back_up_by_itself},

@@ -85,6 +85,11 @@ void begin_with_an_old_journal(Stage& stage);
 bool serve_a_crowd(Stage& stage);
 bool dial_all_at_once(Stage& stage);
 
+// changes.cc
+void size_the_ring(Stage& stage, Launch& launch);
+void begin_mirrors(Stage& stage);
+void mirrors_have_the_newest_state(Stage& stage);
+
 // queries.cc
 void ask_queries(Stage& stage);
 void queries_are_answered(Stage& stage);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/fields.h"
 #include "base/result.h"
 #include "tests/support/sim/sim_random.h"
 
@@ -49,7 +50,19 @@ Reply Tally::apply(TxId txid, Bytes transaction) {
   state_.mark = state_.mark.after(txid, as_text(transaction));
   const std::size_t padding = transaction.size() - as_text(transaction).find('#') - 1;
   state_.ballast_bytes = padding == kHeavyPadding ? kBallastBytes : 0;
+  note(kMarkKey, bytes_of(state_.mark));
   return {.code = state_.mark.transactions};
+}
+
+Result<std::string> Tally::entries(const StateView& view, std::size_t /*map*/, Bytes from,
+                                   std::uint32_t count) const {
+  const State& state = static_cast<const Frozen&>(view).state;
+  FieldWriter out;
+  out.number(2);
+  for (const auto& [key, value] :
+       {std::pair(kEffectsKey, bytes_of(state.effects)), std::pair(kMarkKey, bytes_of(state.mark))})
+    if (key >= as_text(from) && count > 0) --count, out.bytes(key).bytes(as_text(value));
+  return out.take();
 }
 
 std::shared_ptr<const StateView> Tally::freeze() {

@@ -6,13 +6,17 @@
 #include <string>
 #include <utility>
 
+#include "library/records/encoded_maps.h"
 #include "tests/simulation/simulate/history.h"
 #include "varve/state_machine.h"
 
 namespace varve::sim {
 
-class Tally : public StateMachine {
+class Tally : public StateMachine, public EncodedMaps {
  public:
+  // Readers of changes see the state as one map with these two keys.
+  static constexpr std::string_view kEffectsKey = "effects";
+  static constexpr std::string_view kMarkKey = "mark";
   // While the last transaction has this padding, an image has the ballast too.
   static constexpr std::size_t kHeavyPadding = 901;
   static constexpr std::uint64_t kBallastBytes = 192U << 10;
@@ -43,9 +47,18 @@ class Tally : public StateMachine {
   void reset() override { state_ = {}; }
   void upgrade(std::uint32_t /*to*/) override { ++state_.steps; }
 
+  const std::vector<Map>& maps() const override { return maps_; }
+  Result<std::string> entries(const StateView& view, std::size_t map, Bytes from,
+                              std::uint32_t count) const override;
+  std::vector<Status::Memory::Map> usage() const override { return {}; }
+  void set_notes(ChangeNotes* notes) override { notes_ = notes; }
+
  protected:
   void leave_half_done() { ++state_.mark.hash; }
-  void add_effect(Verdicts::Id id) { state_.effects = history_.verdicts.after(state_.effects, id); }
+  void add_effect(Verdicts::Id id) {
+    state_.effects = history_.verdicts.after(state_.effects, id);
+    note(kEffectsKey, bytes_of(state_.effects));
+  }
 
  private:
   struct State {
@@ -59,6 +72,12 @@ class Tally : public StateMachine {
     State state;
   };
 
+  void note(std::string_view key, Bytes value) {
+    if (notes_ != nullptr) notes_->add({.stored = {as_bytes(key), value}});
+  }
+
+  const std::vector<Map> maps_{{"tally", Codec::kString}};
+  ChangeNotes* notes_ = nullptr;
   History& history_;
   const std::string host_;
   State state_;

@@ -143,6 +143,17 @@ TEST_F(StatusPageTest, warns_when_nobody_is_active_or_could_take_over) {
       SizeIs(1));
 }
 
+TEST_F(StatusPageTest, lists_the_maps_and_keeps_their_names_as_text) {
+  node_at_ = [](unsigned) {
+    NodeStatus node = testing::led_node();
+    node.replica = OwnReplica{.journal = "rm1", .problem = "", .maps = {{"<b>jobs", 8152, 2048}}};
+    return node;
+  };
+  show(3);
+  EXPECT_THAT(all("id=\"map-rows\"><tr[^>]*><th[^>]*>([^<]*)<"), ElementsAre("&lt;b&gt;jobs"));
+  EXPECT_THAT(all("data-label=\"Records\" class=\"number\">([^<]*)<"), ElementsAre("8,152"));
+}
+
 TEST_F(StatusPageTest, lists_the_switches_with_reason_and_duration) {
   node_at_ = [](unsigned) { return testing::led_node(); };
   show(3);

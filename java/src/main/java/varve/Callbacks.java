@@ -8,6 +8,7 @@ import static java.util.Collections.singleton;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -29,6 +30,7 @@ final class Callbacks extends Peer {
 
   private final StateMachine machine;
   private final MapState maps; // the same object, or null
+  private final List<StoredMap<?>> storedMaps;
   private final RoleListener listener;
   private final Replica replica;
   private final Session session;
@@ -49,6 +51,7 @@ final class Callbacks extends Peer {
     super(nativeDirectory);
     this.machine = machine;
     maps = machine instanceof MapState ? (MapState) machine : null;
+    storedMaps = maps != null ? maps.storedMaps() : List.of();
     this.listener = listener;
     this.replica = replica;
     this.session = session;
@@ -59,7 +62,7 @@ final class Callbacks extends Peer {
   byte[] traits() {
     Set<String> ofPlain = overrides("checksum") ? singleton("state") : emptySet();
     FieldWriter out = new FieldWriter();
-    return out.text(machine.getClass().getName().replaceFirst(".*\\.", ""))
+    out.text(machine.getClass().getName().replaceFirst(".*\\.", ""))
         .number(Math.max(oldest, 0))
         .number(Math.max(newest, 0))
         .flag(
@@ -72,8 +75,12 @@ final class Callbacks extends Peer {
         .list(maps != null ? maps.timerSets : emptyList(), (Timers set) -> out.text(set.name))
         .flag(overrides("view"))
         .flag(maps != null)
-        .list(maps != null ? maps.names() : ofPlain, out::text)
-        .toBytes();
+        .list(maps != null ? maps.names() : ofPlain, out::text);
+    for (int place = 0; place < storedMaps.size(); place++) {
+      storedMaps.get(place).place = place;
+      storedMaps.get(place).describe(out);
+    }
+    return out.toBytes();
   }
 
   /** The library cannot know that reset() has failed, so the start asks. */
@@ -242,6 +249,28 @@ final class Callbacks extends Peer {
           maps.gauges(gauges);
           return gauges.fields.toBytes();
         });
+  }
+
+  /** As EncodedMaps::entries() in library/records/encoded_maps.h. */
+  byte[] entries(Object view, int map, byte[] from, int count) {
+    return maps.find(storedMaps.get(map), madeOf(view)).entries(from, count);
+  }
+
+  /** Puts the records and the bytes of each map into the exchange. */
+  synchronized void usage() {
+    exchange.clear();
+    storedMaps.forEach(map -> map.putUsage(exchange));
+  }
+
+  /** The changes of the last transaction, or null if those have more bytes. */
+  synchronized byte[] changes(long bytesMax) {
+    ChangedKeys keys = new ChangedKeys(bytesMax);
+    for (UndoLog.Step step : maps.undoLog.takeCommitted()) {
+      if (!step.addTo(keys)) {
+        return null;
+      }
+    }
+    return keys.encode(new FieldWriter());
   }
 
   private static View madeOf(Object view) {

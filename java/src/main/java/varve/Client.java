@@ -3,8 +3,14 @@ package varve;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import varve.internal.FieldReader;
 
 /**
  * Reaches the replicas of a program from another process. It finds the leader, and after a failover
@@ -60,6 +66,51 @@ public final class Client implements Endpoint {
   public QueryWatch watch(byte[] question, BiConsumer<Answer, VarveException> listener)
       throws VarveException {
     return session.watch(question, listener);
+  }
+
+  /**
+   * The number of records of each map, by its name. This method and the next three read any program
+   * with maps, at any replica. They are linearizable, and need the permission to read the log.
+   */
+  public CompletableFuture<SortedMap<String, Long>> maps() {
+    return session
+        .readState(StateQuestion.MAPS.encode(RecordForm.BYTES, List.of(), null, "", 1))
+        .thenApply(
+            answer -> {
+              SortedMap<String, Long> sizes = new TreeMap<>();
+              for (FieldReader in = new FieldReader(answer.reply().data()); in.hasMore(); ) {
+                sizes.put(in.text(), in.number());
+              }
+              return sizes;
+            });
+  }
+
+  /** The record of a key, such as "17" or "worker1". See {@link RecordPage.Entry}. */
+  public CompletableFuture<Optional<byte[]>> get(String map, String key, RecordForm form) {
+    Objects.requireNonNull(key, "key");
+    return page(StateQuestion.RECORD.encode(form, List.of(map), key, "", 1))
+        .thenApply(page -> page.records().stream().findFirst().map(RecordPage.Entry::record));
+  }
+
+  /**
+   * A page of at most `limit` records.
+   *
+   * @param next of the page before; empty for the first page
+   */
+  public CompletableFuture<RecordPage> records(
+      String map, String next, int limit, RecordForm form) {
+    return page(StateQuestion.PAGE.encode(form, List.of(map), null, next, limit));
+  }
+
+  /** The same for the page that begins behind a key. */
+  public CompletableFuture<RecordPage> recordsAfter(
+      String map, String key, int limit, RecordForm form) {
+    Objects.requireNonNull(key, "key");
+    return page(StateQuestion.PAGE.encode(form, List.of(map), key, "", limit));
+  }
+
+  private CompletableFuture<RecordPage> page(byte[] question) {
+    return session.readState(question).thenApply(RecordPage::of);
   }
 
   /** It waits up to 5 s for the answers. */

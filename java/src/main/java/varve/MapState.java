@@ -325,7 +325,13 @@ public abstract class MapState implements StateMachine {
   }
 
   /** In the order of names(). */
+  List<StoredMap<?>> storedMaps() {
+    return List.copyOf(maps.values());
+  }
+
+  /** In the order of names(). */
   void putChecksums(ByteBuffer out) {
+    undoLog.takeCommitted(); // a replica without a port never asks for those old values
     maps.values().forEach(map -> out.putLong(map.checksum()));
   }
 

@@ -80,6 +80,14 @@ final class Native {
 
   static native byte[] nextEntries(long handle, long patienceMs) throws VarveException;
 
+  /** The question is a StateQuestion, here and in the next function. */
+  static native void readState(long handle, long operation, byte[] question) throws VarveException;
+
+  static native void openChanges(long handle, byte[] options, Peer peer, byte[] question)
+      throws VarveException;
+
+  static native byte[] nextChanges(long handle, long patienceMs) throws VarveException;
+
   static native Object view(long handle, boolean latest, long txid, long withinMs)
       throws VarveException;
 

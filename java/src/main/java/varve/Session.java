@@ -261,6 +261,10 @@ final class Session {
     return request(message, false, (at, number) -> Native.call(at, number, name, message));
   }
 
+  CompletableFuture<Answer> readState(byte[] question) {
+    return request(question, false, (at, number) -> Native.readState(at, number, question));
+  }
+
   private CompletableFuture<Answer> request(byte[] input, boolean waits, Request request) {
     Pending future = new Pending(this, Throwables.idOf(true, input));
     long number = lastQuery.decrementAndGet();

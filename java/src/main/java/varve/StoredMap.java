@@ -2,8 +2,10 @@ package varve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -18,6 +20,7 @@ final class StoredMap<V> {
   /** The number of the tree that has the keys themselves. Each further tree is an index. */
   static final int PRIMARY = 0;
 
+  private static final int ENTRIES_BYTES = 128 << 10;
   private static final byte[][] NO_PLACES = {};
 
   /** An entry of one tree. */
@@ -25,6 +28,7 @@ final class StoredMap<V> {
 
   final String name;
   final MapState state;
+  int place; // among the names of the state; the start sets it
   private final Codec<?> keys;
   private final Codec<V> values;
   // An index has the key of the index, joined with the entry's key. All trees share the values.
@@ -32,6 +36,7 @@ final class StoredMap<V> {
   private final List<Function<V, byte[]>> indexKeys = new ArrayList<>();
   private final Loans<V> loans = new Loans<>();
   private long checksum; // the sum over all entries
+  private long valueBytes; // the same
   private long changes;
 
   StoredMap(MapState state, String name, Codec<?> keys, Codec<V> values) {
@@ -129,16 +134,7 @@ final class StoredMap<V> {
   }
 
   void clear() {
-    StoredMap<V> before = frozenCopy();
-    long checksumBefore = checksum;
-    state.undoLog.beforeChange(
-        () -> {
-          for (int i = 0; i < trees.size(); i++) {
-            trees.get(i).restore(before.trees.get(i));
-          }
-          checksum = checksumBefore;
-          changes++;
-        });
+    state.undoLog.beforeChange(new Cleared());
     try {
       forget();
     } catch (Error interruption) {
@@ -169,6 +165,7 @@ final class StoredMap<V> {
     loans.clear();
     trees.forEach(Tree::clear);
     checksum = 0;
+    valueBytes = 0;
     changes++;
   }
 
@@ -191,6 +188,27 @@ final class StoredMap<V> {
             ? (key, value) -> MapRecord.encode(map, key, value)
             : (key, value) -> MapRecord.write(out, map, key, value);
     return trees.get(PRIMARY).walk(null, make);
+  }
+
+  /** The two codecs, by the numbers of EncodedMaps::Codec in library/records/encoded_maps.h. */
+  void describe(FieldWriter out) {
+    List<Codec<?>> known = List.of(Codec.STRING, Codec.LONG, Codec.INTEGER);
+    out.number(known.indexOf(keys) + 1).number(known.indexOf(values) + 1);
+  }
+
+  void putUsage(ByteBuffer out) {
+    out.putLong(trees.get(PRIMARY).size()).putLong(valueBytes);
+  }
+
+  /** As EncodedMaps::entries(). Precondition: this map is frozen. */
+  byte[] entries(byte[] from, int count) {
+    FieldWriter out = new FieldWriter().number(trees.get(PRIMARY).size());
+    Iterator<Entry> walk = trees.get(PRIMARY).walk(from, Entry::new).iterator();
+    for (int left = count; left > 0 && out.size() < ENTRIES_BYTES && walk.hasNext(); left--) {
+      Entry entry = walk.next();
+      out.bytes(entry.key).bytes(entry.value);
+    }
+    return out.toBytes();
   }
 
   void load(MapRecord record) {
@@ -322,6 +340,7 @@ final class StoredMap<V> {
     moveInIndexes(value, from, to);
     long ofKey = (long) Bytes.crcOf(key) << 32;
     checksum += checksumOf(ofKey, value) - checksumOf(ofKey, before);
+    valueBytes += (value == null ? 0 : value.length) - (before == null ? 0 : before.length);
     changes++;
   }
 
@@ -350,12 +369,40 @@ final class StoredMap<V> {
     return mixed;
   }
 
+  /** The step that undoes one clear(). */
+  private final class Cleared implements UndoLog.Step {
+    private final StoredMap<V> before = frozenCopy();
+    private final long checksumBefore = checksum;
+    private final long valueBytesBefore = valueBytes;
+
+    @Override
+    public void run() {
+      for (int i = 0; i < trees.size(); i++) {
+        trees.get(i).restore(before.trees.get(i));
+      }
+      checksum = checksumBefore;
+      valueBytes = valueBytesBefore;
+      changes++;
+    }
+
+    @Override
+    public boolean addTo(ChangedKeys keys) {
+      for (Entry entry : before.trees.get(PRIMARY).walk(null, Entry::new)) {
+        if (!keys.add(StoredMap.this, entry.key, entry.value)) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
   /** The step that undoes one store(), however far that has come. */
-  private final class Replaced implements Runnable {
+  private final class Replaced implements UndoLog.Step {
     private final byte[] key;
     private final byte[][] from;
     private final byte[][] to;
     private final long checksumBefore = checksum;
+    private final long valueBytesBefore = valueBytes;
     byte[] value; // null: the map lacked the key
     boolean isReplaced; // false: no tree has changed
 
@@ -371,8 +418,14 @@ final class StoredMap<V> {
         trees.get(PRIMARY).set(key, value);
         moveInIndexes(value, to, from);
         checksum = checksumBefore;
+        valueBytes = valueBytesBefore;
         changes++;
       }
+    }
+
+    @Override
+    public boolean addTo(ChangedKeys keys) {
+      return !isReplaced || keys.add(StoredMap.this, key, value);
     }
   }
 }

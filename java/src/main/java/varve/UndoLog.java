@@ -9,17 +9,25 @@ import java.util.List;
  * undoes any part of that change.
  */
 final class UndoLog {
-  private List<Runnable> steps; // null: no transaction runs
+  /** Undoes one change. */
+  interface Step extends Runnable {
+    /** Adds what the change has replaced. False: the keys have no room. */
+    boolean addTo(ChangedKeys keys);
+  }
+
+  private List<Step> committed; // of the last transaction, until takeCommitted() or the next one
+  private List<Step> steps; // null: no transaction runs
 
   /** What has left a change half done. It has no setter, because the stack may be full. */
   Error interruption;
 
   void begin() {
+    committed = null;
     steps = new ArrayList<>();
     interruption = null;
   }
 
-  void beforeChange(Runnable step) {
+  void beforeChange(Step step) {
     if (steps != null) {
       checkIsWhole();
       steps.add(step);
@@ -40,7 +48,15 @@ final class UndoLog {
     }
   }
 
+  /** The steps of the last transaction. An undone transaction has none. */
+  List<Step> takeCommitted() {
+    List<Step> taken = committed;
+    committed = null;
+    return taken == null ? List.of() : taken;
+  }
+
   void end() {
+    committed = steps;
     steps = null;
   }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Reads the encoding of java/native/fields.h. */
+/** Reads the encoding of base/fields.h. */
 public class FieldReader {
   private static final byte[] NO_BYTES = {};
 

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.function.Consumer;
 
-/** Writes the encoding of java/native/fields.h. */
+/** Writes the encoding of base/fields.h. */
 public final class FieldWriter {
   private ByteBuffer buffer = allocate(1024);
 

@@ -1,6 +1,5 @@
-// The encoding between Java and C++ (FieldWriter.java, FieldReader.java). A number has 8 bytes,
-// little-endian. Bytes and texts follow their length. Both sides are in one jar, and nothing is
-// stored in this encoding, so it has no version.
+// A plain encoding of numbers and bytes, which Java has too (FieldWriter.java, FieldReader.java). A
+// number has 8 bytes, little-endian. Bytes and texts follow their length.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 #include "base/bytes.h"
 
-namespace varve::java {
+namespace varve {
 
 class FieldWriter {
  public:
@@ -70,4 +69,4 @@ class FieldReader {
   bool cut_ = false;
 };
 
-}  // namespace varve::java
+}  // namespace varve
