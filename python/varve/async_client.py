@@ -2,9 +2,11 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator
-from typing import Self
+from collections.abc import AsyncIterator, Sequence
+from typing import Any, Self
 
+from varve import state_reads
+from varve.changes import Batch
 from varve.forks import this_process
 from varve.operations import Message, Operations
 from varve.reply import Reply
@@ -30,6 +32,20 @@ class AsyncClient(Operations):
     def keep_lease(self, heartbeat: Message, lease_s: float, *,
                    every_s: float | None = None) -> AsyncIterator[Reply]:
         return self._iterate(self._keep_lease(heartbeat, lease_s, every_s))
+
+    async def maps(self) -> dict[str, int]:
+        return await self._run(state_reads.list_maps(self._sender))
+
+    async def get(self, map_name: str, key: object = "", *, secrets: bool = False) -> Any:
+        return await self._run(state_reads.get_record(self._sender, map_name, key, secrets))
+
+    def records(self, map_name: str, *, after: object = None,
+                secrets: bool = False) -> AsyncIterator[tuple[Any, Any]]:
+        return self._iterate(state_reads.list_records(self._sender, map_name, after, secrets))
+
+    def changes(self, cursor: str | None = None, *, maps: Sequence[str] = (),
+                secrets: bool = False) -> AsyncIterator[Batch]:
+        return self._iterate(state_reads.follow_changes(self._sender, cursor, maps, secrets))
 
     async def __aenter__(self) -> Self:
         return self

@@ -3,9 +3,11 @@ import contextlib
 import selectors
 import socket
 import time
-from collections.abc import Iterator
-from typing import Self, cast
+from collections.abc import Iterator, Sequence
+from typing import Any, Self, cast
 
+from varve import state_reads
+from varve.changes import Batch
 from varve.forks import this_process
 from varve.operations import Message, Operations
 from varve.reply import Reply
@@ -52,6 +54,24 @@ class Client(Operations):
                    every_s: float | None = None) -> Iterator[Reply]:
         """Calls thrice a lease, through any outage. It ends at a reply whose code is not 0."""
         return self._iterate(self._keep_lease(heartbeat, lease_s, every_s))
+
+    def maps(self) -> dict[str, int]:
+        """The number of records of each map. This and the next three methods need --read-log."""
+        return self._run(state_reads.list_maps(self._sender))
+
+    def get(self, map_name: str, key: object = "", *, secrets: bool = False) -> Any:
+        """The record of a key, or None. A RecordValue needs no key."""
+        return self._run(state_reads.get_record(self._sender, map_name, key, secrets))
+
+    def records(self, map_name: str, *, after: object = None,
+                secrets: bool = False) -> Iterator[tuple[Any, Any]]:
+        """Each key with its record, in the order of the keys. The state may change meanwhile."""
+        return self._iterate(state_reads.list_records(self._sender, map_name, after, secrets))
+
+    def changes(self, cursor: str | None = None, *, maps: Sequence[str] = (),
+                secrets: bool = False) -> Iterator[Batch]:
+        """Each committed change behind the cursor. Without a cursor, all records come first."""
+        return self._iterate(state_reads.follow_changes(self._sender, cursor, maps, secrets))
 
     def __enter__(self) -> Self:
         return self

@@ -62,6 +62,11 @@ class Sender:
         self._server = 0  # that has answered last
         self._identity: Mapping[str, str] = {}  # of the first response; each request demands it
 
+    def for_any_journal(self) -> Sender:
+        """The result shares the connections, and keeps to the journal of its own first response."""
+        return Sender(self._servers, self._connections, self._patience_s, self._attempt_s,
+                      self._response_bytes_max)
+
     def send(self, request: Request) -> Steps[Response]:
         """Returns a response with the status 200, or raises an Error."""
         patience_s, attempt_s = self._patience_s, self._attempt_s
