@@ -18,28 +18,14 @@ struct Edit {
   file @1 :File;
 }
 
-struct Event {
-  number @0 :UInt64;  # 1, 2, 3, ...
-  timeUs @1 :Int64;
-  edit @2 :Edit;
-  user @3 :Text;
-}
-
 struct Totals {
-  lastEvent @0 :UInt64;
-  bytes @1 :UInt64;
+  bytes @0 :UInt64;
 }
 
 struct Question {
-  union {
-    filesOf @0 :Text;
-    eventsAfter @1 :UInt64;
-  }
+  filesOf @0 :Text;
 }
 
 struct Page {
-  union {
-    files @0 :List(File);
-    events @1 :List(Event);
-  }
+  files @0 :List(File);
 }

@@ -11,7 +11,6 @@
 #include <iostream>
 #include <source_location>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "recipes.capnp.h"
@@ -36,7 +35,6 @@ constexpr std::uint64_t kDenied = 1;
 constexpr std::uint64_t kMissing = 2;
 constexpr std::uint64_t kExists = 3;
 constexpr std::uint64_t kTryLater = 4;
-constexpr std::uint64_t kGap = 5;
 
 constexpr const char* kAdmin = "admin.users";  // the name in a certificate
 
@@ -49,11 +47,9 @@ auto owner_and_name(File::Reader file) {
 class Catalog : public varve::RecordState<Edit, Question, Page> {
  public:
   static constexpr std::size_t kPageSize = 100;
-  static constexpr std::size_t kEventsKept = 1000;
   static constexpr std::size_t kSliceSize = 1000;
 
   varve::RecordMap<File, &owner_and_name> files{*this, "files"};
-  varve::RecordMap<Event, &Event::Reader::getNumber> events{*this, "events"};
   varve::RecordValue<Totals> totals{*this, "totals"};
   varve::Timers removals{*this, "removals", [this](auto& owner) { remove_slice(owner); }};
 
@@ -63,18 +59,14 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
     if (user.empty() || (user != varve::string_of(owner) && user != kAdmin))
       return {kDenied, "permission denied"};
     if (removals.contains(owner)) return {kTryLater, "the owner's files are being removed"};
-    varve::Reply reply = carry_out(edit.getAction(), edit.getFile());
-    if (reply.code == kOk) add_event(edit);
-    return reply;
+    return carry_out(edit.getAction(), edit.getFile());
   }
 
   varve::Reply query(const varve::StateView& view, Question::Reader question) const override {
     const std::string& caller = varve::caller_of_query();
-    if (caller.empty()) return {kDenied, "permission denied"};
-    const bool is_owner = question.isFilesOf() && varve::string_of(question.getFilesOf()) == caller;
+    const bool is_owner = !caller.empty() && varve::string_of(question.getFilesOf()) == caller;
     if (!is_owner && caller != kAdmin) return {kDenied, "permission denied"};
-    if (question.isFilesOf()) return files_of(view, question.getFilesOf());
-    return events_after(view, question.getEventsAfter());
+    return files_of(view, question.getFilesOf());
   }
 
   std::string gauges(const varve::StateView& view) const {
@@ -115,18 +107,6 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
     if (slice.has_more()) removals.set_at(owner, transaction_time(*this));
   }
 
-  void add_event(Edit::Reader edit) {
-    const std::uint64_t number = totals.get().getLastEvent() + 1;
-    totals.change([&](Totals::Builder next) { next.setLastEvent(number); });
-    events.put({}, [&](Event::Builder event) {
-      event.setNumber(number);
-      event.setTimeUs(transaction_time(*this).time_since_epoch().count());
-      event.setEdit(edit);
-      event.setUser(submitter_of(*this));
-    });
-    if (number > kEventsKept) events.erase(number - kEventsKept);
-  }
-
   varve::Reply files_of(const varve::StateView& view, capnp::Text::Reader owner) const {
     const bool is_removed = removals.in(view).contains(owner);
     const auto found = files.in(view).equal_to(owner).first(is_removed ? 0 : kPageSize);
@@ -134,36 +114,7 @@ class Catalog : public varve::RecordState<Edit, Question, Page> {
               varve::copy_to_list(found, page, &Page::Builder::initFiles);
             })};
   }
-
-  varve::Reply events_after(const varve::StateView& view, std::uint64_t seen) const {
-    const auto found = events.in(view).all().after(seen).first(kPageSize);
-    if (found.empty()) return {};
-    if (!events.in(view).contains(seen + 1)) return {kGap, "the next event is gone"};
-    return {kOk, page_of_events(found)};
-  }
-
-  static varve::MessageBytes page_of_events(const auto& found) {
-    return varve::make_message<Page>(
-        [&](Page::Builder page) { varve::copy_to_list(found, page, &Page::Builder::initEvents); });
-  }
 };
-
-// Gives the next events to `use`, and advances `seen`. `source` is a Client or a Replica.
-varve::Result<void> follow(auto& source, std::uint64_t& seen, const auto& use) {
-  const auto question = varve::make_message<Question>([&](auto ask) { ask.setEventsAfter(seen); });
-  const auto changed = varve::wait_for_change(source, question, varve::Answer{}, 30s);
-  if (!changed) return varve::fail(changed.error());
-  if (!changed->has_value()) return {};  // no event within 30 s
-  const varve::Answer& answer = changed->value();
-  if (answer.reply.code != kOk) return varve::fail(varve::ErrorCode::kRefused, answer.reply.data);
-  const auto page = varve::answer_as<Page>(answer);
-  if (!page) return varve::fail(page.error());
-  for (const Event::Reader event : page->root().getEvents()) {
-    use(event);
-    seen = event.getNumber();
-  }
-  return {};
-}
 
 varve::Result<void> serve(const std::string& file) {
   Catalog state;
@@ -214,8 +165,6 @@ void only_the_owner_and_the_admin_read(varve::Replica& replica) {
     const auto page = varve::answer_as<Page>(ask_as(replica, caller, files)).value();
     check(page.root().getFiles().size() == 1 && page.root().getFiles()[0].getName() == "notes");
   }
-  const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(0); });
-  check(ask_as(replica, "ann", events).reply.code == kDenied);
   // A caller without a name gets nothing, not even the files of an owner without a name.
   const auto unowned = varve::make_message<Question>([](auto ask) { ask.setFilesOf(""); });
   for (const varve::MessageBytes* question : {&files, &unowned}) {
@@ -233,23 +182,6 @@ void bob_gets_nothing_of_ann(varve::Replica& replica) {
   check(bob->submit(edit_of(Action::REMOVE, "ann", "notes")).value().reply.code == kDenied);
 }
 
-void the_feed_has_only_what_took_effect(varve::Replica& replica) {
-  std::uint64_t seen = 0;
-  std::string users;
-  const auto note = [&](Event::Reader event) { users += varve::string_of(event.getUser()); };
-  const auto admin = varve::open_client_named(replica, kAdmin).value();
-  must(follow(*admin, seen, note));
-  check(seen == 1 && users == "ann");
-
-  const std::jthread later([&] {
-    check(submit_as(replica, "bob", edit_of(Action::REMOVE, "ann", "notes")) == kDenied);
-    check(submit_as(replica, kAdmin, edit_of(Action::REMOVE, "ann", "notes")) == kOk);
-  });
-  users.clear();
-  must(follow(*admin, seen, note));
-  check(seen == 2 && users == kAdmin);
-}
-
 std::string gauges_of(varve::Replica& replica, const Catalog& state) {
   return state.gauges(*replica.view(varve::Latest{1min}).value().state());
 }
@@ -258,13 +190,9 @@ void the_gauge_sums_the_sizes(varve::Replica& replica, const Catalog& state) {
   const auto bob = varve::open_client_named(replica, "bob").value();
   for (int i = 0; i < 2500; ++i)
     must(bob->submit(edit_of(Action::CREATE, "bob", std::to_string(i), 2)));
+  check(submit_as(replica, kAdmin, edit_of(Action::REMOVE, "ann", "notes")) == kOk);
   check(submit_as(replica, "ann", edit_of(Action::CREATE, "ann", "notes", 120)) == kOk);
   check(gauges_of(replica, state) == "# TYPE catalog_bytes gauge\ncatalog_bytes 5120\n");
-}
-
-void a_late_reader_learns_of_the_gap(varve::Replica& replica) {
-  const auto events = varve::make_message<Question>([](auto ask) { ask.setEventsAfter(2); });
-  check(ask_as(replica, kAdmin, events).reply.code == kGap);
 }
 
 void a_removal_takes_three_slices(varve::Replica& replica, const Catalog& state) {
@@ -290,9 +218,7 @@ void check_the_recipes() {
   must(replica->lead());
   only_the_owner_and_the_admin_read(*replica);
   bob_gets_nothing_of_ann(*replica);
-  the_feed_has_only_what_took_effect(*replica);
   the_gauge_sums_the_sizes(*replica, state);
-  a_late_reader_learns_of_the_gap(*replica);
   a_removal_takes_three_slices(*replica, state);
 }
 

@@ -7,6 +7,9 @@ add_test(NAME manual.the_page_on_resource_managers_quotes_its_example
 add_test(NAME manual.the_page_on_leadership_quotes_its_example
          COMMAND ${quotes} docs/programming/leadership.md examples/scheduler/replicas.cc
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME manual.the_page_on_records_quotes_its_example
+         COMMAND ${quotes} docs/programming/records.md examples/resource_manager/mirror.py
+         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 foreach(page maps recipes)
   add_test(NAME manual.the_page_on_${page}_quotes_its_example
            COMMAND ${quotes} docs/programming/${page}.md examples/recipes/recipes.capnp
