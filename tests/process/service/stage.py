@@ -1,6 +1,9 @@
 """The fixture of the quick tests. Their arguments: BIN MANAGER MANAGER_HISTORY [TEST]..."""
 import contextlib
+import http.client
 import json
+import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -32,6 +35,24 @@ class Output:
 
 def profile_of(client):
     return ["--profile", f"cluster/{client}/profile.toml"]
+
+
+def connect(client, host, timeout_s=PATIENCE_S):
+    """To the HTTP interface of a replica."""
+    context = ssl.create_default_context(cafile=f"cluster/{client}/ca.pem")
+    context.load_cert_chain(f"cluster/{client}/client.pem", f"cluster/{client}/client.key")
+    connection = http.client.HTTPConnection(host)
+    plain = socket.create_connection(("127.0.0.1", port_of(file_of(host), "api")), timeout_s)
+    connection.sock = context.wrap_socket(plain, server_hostname=host)
+    return connection
+
+
+def request(client, host, route, body, timeout_s=PATIENCE_S):
+    """Returns the status, the headers and the text of the response."""
+    with contextlib.closing(connect(client, host, timeout_s)) as connection:
+        connection.request("GET" if body is None else "POST", f"/v1/{route}", body)
+        response = connection.getresponse()
+        return response.status, response.headers, response.read().decode()
 
 
 def page_of(host, path):

@@ -12,6 +12,7 @@ struct Edit {
     timer @2 :Text;   # the function of the timer throws for this key
     spoilImages @3 :Bool;
     bug @4 :Text;     # the same as `poison`, but Varve can undo the transaction
+    clear @5 :Void;
   }
 }
 

@@ -31,6 +31,7 @@ class Tenants final : public varve::RecordState<Edit, Question> {
     if (edit.isBug()) throw std::runtime_error(edit.getBug());
     if (edit.isTimer()) timers_.set_at(edit.getTimer(), transaction_time(*this));
     if (edit.isPut()) notes_.put(edit.getPut());
+    if (edit.isClear()) notes_.clear();
     if (edit.isSpoilImages()) **spoils_images_ = edit.getSpoilImages();
     return {};
   }

@@ -5,18 +5,15 @@ Ann puts a marker into records, keys, timers and exceptions. Bob, another tenant
 then use each command, route and page at each host, and must never see the marker.
 """
 import concurrent.futures
-import http.client
 import json
 import os
 import re
-import socket
-import ssl
 import subprocess
 from pathlib import Path
 
 from checks import PATIENCE_S, eventually, expect
 from deployment import SMALL_LOG, get, setting
-from stage import ADMIN, HOSTS, Output, Stage, file_of, main, profile_of
+from stage import ADMIN, HOSTS, Output, Stage, file_of, main, profile_of, request
 
 MARKER = "takeover-plan"
 ANN, BOB = "ann.users", "bob.users"
@@ -41,6 +38,7 @@ ARGUMENTS = {
     "ha transfer": ["J", "--to", "a.localhost"], "ha set": ["J", "--election-timeout", "3s"],
     "ha wait-active": ["J", *QUICK], "ha safe-to-stop": ["J", "a.localhost"],
     "ha skip": ["J", "1"], "submit": ["J", NOTE_OF_BOB, *QUICK],
+    "state get": ["J", "notes", SECRET], "state cat": ["J", "notes"],
     "query": ["J", CARELESS, *QUICK], "call": ["J", CARELESS, *QUICK],
 }
 
@@ -49,21 +47,11 @@ def port_of(host, key):
     return int(setting(file_of(host), key).rsplit(":", 1)[1])
 
 
-def request(client, host, route, body):
-    """The response of a replica's HTTP interface, with its head."""
-    context = ssl.create_default_context(cafile=f"cluster/{client}/ca.pem")
-    context.load_cert_chain(f"cluster/{client}/client.pem", f"cluster/{client}/client.key")
-    connection = http.client.HTTPConnection(host)
-    plain = socket.create_connection(("127.0.0.1", port_of(host, "api")), timeout=3)
-    connection.sock = context.wrap_socket(plain, server_hostname=host)
+def response_text(client, host, route, body):
     try:
-        connection.request("GET" if body is None else "POST", f"/v1/{route}", body)
-        response = connection.getresponse()
-        return f"{response.status} {response.headers} {response.read().decode()}"
+        return "{} {} {}".format(*request(client, host, route, body, timeout_s=3))
     except TimeoutError:  # without a leader a write or a call waits for half a minute
         return "no answer"
-    finally:
-        connection.close()
 
 
 class Tenants(Stage):
@@ -104,10 +92,11 @@ class Tenants(Stage):
             got["watch"] = pool.submit(self.run_as_bob, "query", "--watch")
             wait = "query?tag=0000000000000001&wait=1"
             for host in self.hosts:
-                for route, body in (("submit", NOTE_OF_BOB), ("openapi.json", None),
+                for route, body in (("submit", NOTE_OF_BOB), ("openapi.json", None), ("maps", "{}"),
+                                    ("records", '{"map":"notes"}'), ("changes", "{}"),
                                     *((route, body) for route in ("query", wait, "call")
                                       for body in ("{}", CARELESS))):
-                    got[host, route, body] = pool.submit(request, BOB, host, route, body)
+                    got[host, route, body] = pool.submit(response_text, BOB, host, route, body)
                 for port in (port_of(host, "http"), port_of(host, "http") + 1):
                     got.update({(port, path): pool.submit(get, port, path) for path in PAGES})
         texts = {way: str(future.result()) for way, future in got.items()}
@@ -196,7 +185,7 @@ class Tenants(Stage):
         self.submit("walt.writers", NOTE_OF_BOB)
         self.varve("query", *profile_of("walt.writers"), *QUICK, "{}", status=1)
         self.varve("log cat", *profile_of("walt.writers"), status=1)
-        self.assertIn("403", request("rita.readers", HOSTS[0], "submit", NOTE_OF_BOB))
+        self.assertIn("403", response_text("rita.readers", HOSTS[0], "submit", NOTE_OF_BOB))
         log = Path(f"{HOSTS[0]}.log").read_text()
         for why, who in (("may query", "walt.writers"), ("not allowed to read", "walt.writers"),
                          ("not among the replica's `writers`", "rita.readers")):
