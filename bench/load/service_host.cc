@@ -21,6 +21,7 @@
 #include "base/result.h"
 #include "bench/cluster/replica_service.h"
 #include "bench/load/bench_report.h"
+#include "bench/load/change_readers.h"
 #include "bench/load/latency_histogram.h"
 #include "bench/load/service_state.h"
 #include "bench/load/service_workers.h"
@@ -255,6 +256,9 @@ class ServiceHost {
       workers_.drop_watches();
       return ok();
     }
+    if (unsigned count = 0; verb == "take" && words >> count) return readers_.take(access(), count);
+    if (unsigned count = 0; verb == "follow" && words >> count)
+      return readers_.follow(access(), count);
     unsigned thousands = 0;
     if (std::string what;
         verb == "cost" && words >> what >> thousands && !options_.directory.empty())
@@ -314,6 +318,14 @@ class ServiceHost {
     return {stem + ".pem", stem + ".key", options_.tls + "/authority.pem"};
   }
 
+  ClientOptions access() const {
+    ClientOptions options;
+    options.share_thread = true;
+    options.journal = options_.journal;
+    options.tls = tls_of("client");
+    return options;
+  }
+
   Result<void> start() {
     ServiceOptions all;
     all.replica.views_on_demand = true;
@@ -357,11 +369,7 @@ class ServiceHost {
     if (clients == 0) doors.emplace_back(&service_->replica());
     for (unsigned i = 0; i < clients; ++i) {
       if (i == clients_.size()) {
-        ClientOptions options;
-        options.share_thread = true;
-        options.journal = options_.journal;
-        options.tls = tls_of("client");
-        ASSIGN_OR_RETURN(std::unique_ptr<Client> client, Client::open(std::move(options)));
+        ASSIGN_OR_RETURN(std::unique_ptr<Client> client, Client::open(access()));
         clients_.push_back(std::move(client));
       }
       doors.emplace_back(clients_[i].get());
@@ -378,6 +386,7 @@ class ServiceHost {
   std::vector<std::unique_ptr<Client>> clients_;
   std::unique_ptr<ServicePace> pace_;
   ServiceWorkers workers_{clients_};
+  ChangeReaders readers_;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
+#include <chrono>
 #include <ctime>
 #include <deque>
 #include <functional>
@@ -29,8 +30,9 @@ std::string field(std::uint64_t number, std::uint64_t value) {
 std::string field(std::uint64_t number, const std::string& bytes) {
   return varint(number << 3 | 2) + varint(bytes.size()) + bytes;
 }
-bool has_field(std::string_view message, std::uint64_t number) {
+std::size_t count_of_field(std::string_view message, std::uint64_t number) {
   std::size_t at = 0;
+  std::size_t count = 0;
   const auto next = [&] {
     std::uint64_t value = 0;
     for (unsigned shift = 0; at < message.size() && shift < 64; shift += 7) {
@@ -41,10 +43,10 @@ bool has_field(std::string_view message, std::uint64_t number) {
   };
   while (at < message.size()) {
     const std::uint64_t tag = next();
-    if (tag >> 3 == number) return true;
+    if (tag >> 3 == number) ++count;
     if (const std::uint64_t size = next(); (tag & 7) == 2) at += size;
   }
-  return false;
+  return count;
 }
 
 class GrpcChannel {
@@ -59,7 +61,10 @@ class GrpcChannel {
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_closed);
     nghttp2_session_client_new(&session_, callbacks, this);
     nghttp2_session_callbacks_del(callbacks);
-    nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
+    constexpr std::int32_t kWindow = 16 << 20;  // so that a large answer never waits for the client
+    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kWindow};
+    nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kWindow);
     flush();
   }
 
@@ -175,13 +180,71 @@ class EtcdWorkers final : public WorkerLoad {
       });
   }
 
+  // The commands of `bench/run --only changes`.
+  bool obey_reader(const std::string& verb, std::istream& words) {
+    unsigned count = 0;
+    if (!(verb == "puts" || verb == "ranges" || verb == "catch-up") || !(words >> count))
+      return false;
+    connect(1);
+    const auto began = std::chrono::steady_clock::now();
+    if (unsigned together = 1; verb == "puts" && words >> together) put_keys(count, together);
+    if (verb == "ranges") read_ranges(count);
+    if (verb == "catch-up") catch_up(count);
+    const std::chrono::duration<double> time = std::chrono::steady_clock::now() - began;
+    print({"ops_per_s", count / time.count()}, {"seconds", time.count()});
+    return true;
+  }
+
  private:
   using enum GrpcChannel::Kind;
 
-  static std::string key_field(std::uint64_t key) {
+  static std::string key_text(std::uint64_t key) {
     std::array<char, 17> text{};
     std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(key));
-    return field(1, text.data());
+    return text.data();
+  }
+  static std::string key_field(std::uint64_t key) { return field(1, key_text(key)); }
+  static std::string to_last_key() { return field(2, "g"); }
+
+  // Each transaction raises the revision by one.
+  void put_keys(unsigned count, unsigned together) {
+    first_put_ = revision_ + 1;
+    for (unsigned key = 0; key < count; wait_for_answers()) {
+      const unsigned transactions = std::min((count - key) / together, 200U);
+      expect(transactions);
+      for (unsigned i = 0; i < transactions; ++i, ++revision_) {
+        std::string puts;
+        for (const unsigned end = key + together; key < end; ++key)
+          puts += field(2, field(2, key_field(key) + field(2, std::string(256, 'v'))));
+        send(0, "/etcdserverpb.KV/Txn", kUnary, puts, [this](std::string_view) { on_done(); });
+      }
+    }
+  }
+
+  // Pages of one revision, as large as those of Kubernetes.
+  void read_ranges(unsigned count) {
+    constexpr unsigned kPage = 10'000;
+    for (unsigned key = 0; key < count; key += kPage) {
+      expect(1);
+      send(0, "/etcdserverpb.KV/Range", kUnary,
+           key_field(key) + to_last_key() + field(3, kPage) + field(4, revision_),
+           [this](std::string_view got) {
+             need(count_of_field(got, 2) == kPage, "a whole page");
+             on_done();
+           });
+      wait_for_answers();
+    }
+  }
+
+  void catch_up(unsigned count) {
+    constexpr std::uint64_t kEvents = 11;
+    expect(count);
+    send(0, "/etcdserverpb.Watch/Watch", kStreaming,
+         field(1, key_field(0) + to_last_key() + field(3, first_put_)),
+         [this](std::string_view got) {
+           for (std::size_t left = count_of_field(got, kEvents); left > 0; --left) on_done();
+         });
+    wait_for_answers();
   }
 
   void send(unsigned client, std::string_view path, GrpcChannel::Kind kind,
@@ -224,7 +287,9 @@ class EtcdWorkers final : public WorkerLoad {
   void renew(unsigned client, std::uint64_t lease) override {
     constexpr std::uint64_t kTimeToLive = 3;
     send(client, "/etcdserverpb.Lease/LeaseKeepAlive", kStreaming, field(1, lease + 1),
-         [this, client](std::string_view got) { on_renewed(client, has_field(got, kTimeToLive)); });
+         [this, client](std::string_view got) {
+           on_renewed(client, count_of_field(got, kTimeToLive) > 0);
+         });
   }
 
   void watch(unsigned client, std::uint64_t key) override {
@@ -242,6 +307,8 @@ class EtcdWorkers final : public WorkerLoad {
   const Poller<GrpcChannel> poller_;
   std::recursive_mutex channels_mutex_;  // an answer may send the next request
   std::deque<GrpcChannel> channels_;
+  std::uint64_t revision_ = 1;
+  std::uint64_t first_put_ = 0;  // the revision at which the last `puts` began
 };
 
 }  // namespace
@@ -260,7 +327,9 @@ int main(int argc, char** argv) {
     std::istringstream words(command);
     std::string verb;
     words >> verb;
-    std::cout << (workers.obey(verb, words) ? "done" : "no such command") << std::endl;
+    std::cout << (workers.obey_reader(verb, words) || workers.obey(verb, words) ? "done"
+                                                                                : "no such command")
+              << std::endl;
   }
   std::_Exit(0);  // the other thread still uses `workers`
 }
