@@ -13,6 +13,7 @@
 #include "base/proxy_entry.h"
 #include "base/result.h"
 #include "journal/journal_url.h"
+#include "journal/node/peer_roles.h"
 #include "journal/quorum/election/arbiter.h"
 #include "library/config/config_edit.h"
 #include "library/config/config_file.h"
@@ -170,16 +171,8 @@ Result<void> grant_to_domain(ClusterFolder& folder, const std::string& typed) {
   return ok();
 }
 
-// The replicas would refuse each person whose name a certificate may have.
 Result<void> grant_to_people(ClusterFolder& folder, const std::string& typed) {
   ASSIGN_OR_RETURN(const std::vector<std::string> domain, typed_names({typed}));
-  for (const std::string& name : folder.all_names())
-    if (name.ends_with("." + domain.front()))
-      return fail(
-          ErrorCode::kInvalidArgument,
-          fmt::format("--proxy-for {}: the certificate {} is below that domain; give people "
-                      "a domain of their own",
-                      domain.front(), name));
   for (auto* list : {&folder.done.change.readers, &folder.done.change.writers})
     for (std::string& name : *list) name = ProxyEntry{name, domain.front()}.text();
   return ok();
@@ -192,6 +185,18 @@ Result<void> check_permissions(ClusterFolder& folder) {
     ASSIGN_OR_RETURN(configs.emplace_back(),
                      read_host_config(folder.home / host.host / kConfigFile));
   }
+  // The replicas would refuse each person whose name a certificate may have.
+  std::vector<std::string> names = folder.all_names();
+  names.append_range(folder.done.clients);
+  const ReplicaOptions lists = changed_config(configs.front(), folder.done.change).replica;
+  for (const PeerList& list : {PeerList(lists.writers), PeerList(lists.readers)})
+    for (const ProxyEntry& proxy : list.proxies())
+      for (const std::string& name : names)
+        if (name.ends_with("." + proxy.domain))
+          return fail(ErrorCode::kInvalidArgument,
+                      fmt::format("{} would be both a certificate and a person behind {}; give "
+                                  "people a domain of their own",
+                                  name, proxy.name));
   std::set<std::string> others = folder.clients;
   for (const std::string& name : folder.done.clients) others.erase(name);
   ASSIGN_OR_RETURN(folder.done.warnings,

@@ -41,10 +41,10 @@ class People(Stage):
         self.init()
         self.varve("cluster client", "--read", "--write", "--proxy-for", "users", "gate")
         self.varve("cluster client", "--read", "--proxy-for", "guests.users", "lobby")
-        self.varve("cluster client", "--write", "--below", "fleet.users", "w.fleet.users")
-        self.varve("cluster client", "--write", "robot.users")
         self.varve("cluster renew", "--balancer", "varve.example.com")
         for host in HOSTS:
+            text = file_of(host).read_text()  # only an edit by hand can add these names
+            file_of(host).write_text(text.replace('"anna"', '"anna", "robot.users", "below:fleet.users"'))
             configure(file_of(host), f'origins = ["{PAGE}"]')
         self.leader_host = self.begin()
         self.standby = next(host for host in HOSTS if host != self.leader_host)
@@ -100,6 +100,9 @@ class Rules(People):
             self.varve(command, *profile_of("gate"), *words, status=1)
         self.assertEqual(self.submitters(), [])
 
+        for words in ["ann.users"], ["--below", "users", "w.users"], ["--proxy-for", "localhost", "g"]:
+            said = self.varve("cluster client", "--write", *words, status=2).errors
+            self.assertIn("a domain of their own", said)
         self.varve("cluster remove", "gate")
         self.assertNotIn("gate", file_of(self.standby).read_text())
 
@@ -139,7 +142,8 @@ class Nginx(People):
 
     def test_200_people_act_only_as_themselves(self):
         logins = [f"Person.{number}@example.com" for number in range(200)]
-        self.start_nginx(logins)
+        twins = [f"{logins[0]} ", f"\t{logins[0]}"]
+        self.start_nginx(logins + twins)
 
         def act(login, other):
             forged = ("Varve-User", other)
@@ -159,6 +163,7 @@ class Nginx(People):
         own = job_of(f"{logins[0]}.users")
         self.assertEqual(self.ask(logins[0], "submit", own, password="wrong")[0], 401)
         self.assertEqual(self.ask(logins[0], "submit", own, ("Origin", "https://a.example"))[0], 403)
+        self.assertEqual([self.ask(twin, "submit", own)[0] for twin in twins], [403, 403])
         self.assertEqual(self.ask(logins[0], "maps", {})[0], 403)
         expected = sorted((f"{login}.users",) * 2 for login in logins)
         eventually(lambda: expect(sorted(self.submitters()) == expected, self.submitters()))
