@@ -15,7 +15,8 @@ namespace varve {
 // How a record and its key come to the reader.
 enum class RecordForm : std::uint8_t {
   // The record is its message, for MessageView, and includes the fields that are marked $secret.
-  // The key is a text such as "17", "worker1" or "7/2".
+  // The key is a text such as "17", "7/2" or ["a/b",2]. A key of your own type may have no text.
+  // It is then empty, or null in JSON, so take such a key from the record.
   kBytes,
   // Both are JSON. Secret fields are hidden, and a map with a secret key is refused.
   kJson,

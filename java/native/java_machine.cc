@@ -194,6 +194,13 @@ Result<std::string> JavaMachine::entries(const StateView& view, std::size_t map,
   return call.bytes_of(*fields);
 }
 
+std::uint64_t JavaMachine::checksum() const {
+  if (!JavaCall(*callbacks_).invoke(checksum_, version_now())) return 0;
+  FieldReader in({exchange_.data(), exchange_.size()});
+  return std::ranges::fold_left(maps_, std::uint64_t{0},
+                                [&in](std::uint64_t sum, const Map&) { return sum + in.number(); });
+}
+
 std::vector<Status::Memory::Map> JavaMachine::usage() const {
   std::vector<Status::Memory::Map> all;
   if (!JavaCall(*callbacks_).invoke(usage_)) return all;

@@ -80,6 +80,7 @@ class JavaMachine final : public StateMachine, public KnowsThrowPlaces, public E
   const std::vector<Map>& maps() const override { return maps_; }
   Result<std::string> entries(const StateView& view, std::size_t map, Bytes from,
                               std::uint32_t count) const override;
+  std::uint64_t checksum() const override;
   std::vector<Status::Memory::Map> usage() const override;
   void set_notes(ChangeNotes* notes) override { notes_ = notes; }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "library/state_reads/change_cursor.h"
 
 namespace varve {
 
@@ -28,7 +29,10 @@ ChangeStream::ChangeStream(ClientOptions client, ChangeReaderOptions options)
                 // A replica that is cut off says so only after this wait.
                 .wait = std::min<std::chrono::milliseconds>(std::chrono::seconds(2),
                                                             options_.patience / 4)},
-      last_{.cursor = std::move(options.cursor)} {}
+      last_{.cursor = std::move(options.cursor)} {
+  if (const Result<ChangeCursor> at = ChangeCursor::of_text(last_.cursor))
+    last_.txid = at->txid, last_.is_exact = !at->copy;
+}
 
 Result<void> ChangeStream::ask() {
   if (client_ == nullptr) {

@@ -18,7 +18,7 @@ constexpr std::chrono::milliseconds kQueryPauseMin{50};
 constexpr std::chrono::milliseconds kQueryPauseMax{500};
 
 // A reader of changes looks this long for a replica that can continue its cursor (C4).
-constexpr std::chrono::seconds kCursorSearchTime{1};
+constexpr std::chrono::seconds kCursorSearchTime{5};
 
 bool is_the_querys_own_fault(const Query& query, ErrorCode code) {
   if (query.is_of_state && (code == ErrorCode::kInvalidArgument || code == ErrorCode::kPermission))
@@ -119,10 +119,10 @@ void Querier::send() {
     const Error why = connections_.why_none_serves(purpose_);
     while (why.code() != ErrorCode::kBusy && !unsent_.empty())
       finish(open_.find(*unsent_.begin()), fail(why));
-    if (connections_.is_journal_replaced())
-      fail_state_queries(
-          {ErrorCode::kForeign,
-           "the replicas have another journal now, as after a restore: open a new client"});
+    if (!connections_.is_journal_replaced()) return;
+    for (const std::uint64_t number : std::set(unsent_))
+      if (const auto open = open_.find(number); open->second.query.is_of_state)
+        finish(open, fail(ErrorCode::kForeign, "the journal was restored: open a new client"));
     return;
   }
   std::vector<submit_wire::Queries> batches(replicas.size());
@@ -169,16 +169,14 @@ void Querier::send() {
   for (std::size_t index = 0; index < replicas.size(); ++index) flush(index);
 }
 
-void Querier::fail_state_queries(const Error& why) {
-  for (const std::uint64_t number : std::set(unsent_))
-    if (const auto open = open_.find(number); open->second.query.is_of_state)
-      finish(open, fail(why));
+bool Querier::has_searched_enough(Open& open) const {
+  const std::chrono::nanoseconds now = seams_.clock.now();
+  if (!open.expired_at) open.expired_at = now;
+  return now - *open.expired_at >=
+         std::min<std::chrono::nanoseconds>(kCursorSearchTime, timeout_ / 2);
 }
 
 void Querier::pause(std::uint64_t number) {
-  if (const auto open = open_.find(number);
-      open->second.expired_at && seams_.clock.now() >= *open->second.expired_at + kCursorSearchTime)
-    return finish(open, fail(ErrorCode::kExpired, open->second.why_expired));
   open_.at(number).tried.clear();
   pausing_.insert(number);
   // The earliest query of a pause decides, so a crowd of refusals costs one search.
@@ -206,11 +204,8 @@ void Querier::on_answers(submit_wire::QueryAnswers answers) {
   for (auto& [number, answer] : answers.all) {
     const auto open = open_.find(number);
     if (open == open_.end() || open->second.connection == 0) continue;  // not in flight now
-    if (!answer && answer.error().code() == ErrorCode::kExpired && !open->second.expired_at) {
-      open->second.expired_at = seams_.clock.now();
-      open->second.why_expired = answer.error().text();
-    }
-    if (answer || is_the_querys_own_fault(open->second.query, answer.error().code()))
+    if (answer || is_the_querys_own_fault(open->second.query, answer.error().code()) ||
+        (answer.error().code() == ErrorCode::kExpired && has_searched_enough(open->second)))
       finish(open, std::move(answer));
     else
       take_back(open, answer.error().text());
@@ -264,10 +259,6 @@ void Querier::fail_late_queries() {
   while (next != open_.end() && seams_.clock.now() >= next->second.since + timeout_) {
     const auto late = next++;
     if (outlasts_timeout(late->second)) continue;
-    if (late->second.expired_at) {  // the timeout is shorter than the search
-      finish(late, fail(ErrorCode::kExpired, late->second.why_expired));
-      continue;
-    }
     finish(late,
            fail(ErrorCode::kBusy,
                 fmt::format("no answer to a {} within {} ms: {}", is_for_calls_ ? "call" : "query",

@@ -50,7 +50,6 @@ class Querier {
     std::uint64_t sending = 0;           // the count of all sends at its last send
     // When a replica has first said that it cannot continue the cursor of this query.
     std::optional<std::chrono::nanoseconds> expired_at{};
-    std::string why_expired{};
   };
   using Opens = std::map<std::uint64_t, Open>;
   using Replicas = std::vector<ReplicaConnections::Leading>;
@@ -60,7 +59,7 @@ class Querier {
   Replicas able_replicas() const;
   std::optional<std::size_t> choose(const Replicas& replicas, const Open& open) const;
   void pause(std::uint64_t number);
-  void fail_state_queries(const Error& why);
+  bool has_searched_enough(Open& open) const;
   bool has_overtaken(const Open& refused) const;
   void on_answers(submit_wire::QueryAnswers answers);
   void take_back(Opens::iterator open, std::string problem);

@@ -106,7 +106,9 @@ class ReplicaConnections {
   // the journal's nodes will.
   void set_awaits_nodes(bool awaits);
   // Whether most nodes of the address have another journal now.
-  void set_nodes_are_foreign(bool are_foreign) { nodes_are_foreign_ = are_foreign; }
+  void set_nodes_are_foreign(bool are_foreign) {
+    if (std::exchange(nodes_are_foreign_, are_foreign) != are_foreign) changed_.raise();
+  }
 
   // No connected replica can answer a query. A balancer's address is dialled again (U17).
   void try_other_replicas();

@@ -151,12 +151,17 @@ kj::Promise<Result<ApiAnswer>> ApiRequests::submit(const ApiRequest& request) {
 // waits for room of that size, and runs again (Q12).
 Task<Result<ApiAnswer>> ApiRequests::query(const ApiRequest& request, Freshness wanted) {
   const auto claim = std::make_shared<Claim>();
+  // A wait for changes ends when its client leaves. Other queries save this allocation.
+  std::stop_source left =
+      request.is_of_state ? std::stop_source() : std::stop_source(std::nostopstate);
+  KJ_DEFER(left.request_stop());
   const std::function<void(Done)> run_once = [&](Done done) {
     replica_.queries.add({.question = request.bytes,
                           .wanted = wanted,
                           .done = within_room(ApiRoute::kQuery, claim, std::move(done)),
                           .caller = request.peer,
                           .is_of_peer = true,
+                          .abandoned = left.get_token(),
                           .is_of_state = request.is_of_state});
   };
   Result<ApiAnswer> answer = co_await await(timeout_of_run(), ErrorCode::kBusy, run_once);

@@ -10,7 +10,6 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/kj_text.h"
-#include "library/wire/state_wire.h"
 #include "varve/version.h"
 
 namespace varve {
@@ -18,6 +17,42 @@ namespace {
 
 // A generic struct may name itself with ever new arguments.
 constexpr std::size_t kDescribedTypesMax = 10'000;
+
+// A field of a type of Varve's own. An empty type is any value. No type of Cap'n Proto has a name
+// with "Varve_", and such a type stands for a list of its objects.
+struct OwnField {
+  const char* name;
+  std::string_view type;
+  bool is_required = false;
+};
+using OwnFields = std::vector<OwnField>;
+
+// The document is open to each client, so it does not describe the records themselves (C8).
+std::vector<std::pair<std::string, OwnFields>> own_types() {
+  constexpr OwnField kTxid{"txid", "count", true};
+  constexpr OwnField kSecrets{"secrets", "boolean"};
+  constexpr OwnField kPlain{"plain_integers", "boolean"};
+  // clang-format off
+  return {
+      {"Varve_Error", {{"error", "string", true}, {"text", "string", true},
+                       {"may_have_taken_effect", "boolean", true}, {"skipped", "boolean"}}},
+      {"Varve_MapsRequest", {}},
+      {"Varve_Maps", {kTxid, {"maps", "Varve_Map", true}}},
+      {"Varve_Map", {{"name", "string", true}, {"records", "count", true}}},
+      {"Varve_PageRequest", {{"map", "string", true}, {"key", ""}, {"after", ""},
+                             {"next", "string"}, {"limit", "integer"}, kSecrets, kPlain}},
+      {"Varve_Page", {kTxid, {"records", "Varve_Record", true}, {"next", "string"}}},
+      {"Varve_Record", {{"key", "", true}, {"record", "", true}}},
+      {"Varve_ChangesRequest", {{"maps", "strings"}, {"cursor", "string"}, {"wait", "integer"},
+                                kSecrets, kPlain}},
+      {"Varve_Changes", {{"starts_over", "boolean", true}, kTxid, {"exact", "boolean", true},
+                         {"transactions", "Varve_Transaction", true}, {"cursor", "string", true}}},
+      {"Varve_Transaction", {kTxid, {"copy", "boolean"}, {"time", "string"},
+                             {"submitter", "string"}, {"changes", "Varve_Change", true}}},
+      {"Varve_Change", {{"map", "string", true}, {"key", "", true}, {"record", ""},
+                        {"erased", "boolean"}, {"before", ""}}}};
+  // clang-format on
+}
 
 class OpenApiWriter {
  public:
@@ -32,11 +67,12 @@ class OpenApiWriter {
       route(ApiRoute::kSubmit, "Commit a transaction", routes[0]);
       route(ApiRoute::kQuery, "Read the state, or wait until the answer changes", routes[1]);
       route(ApiRoute::kCall, "Send the leader a request that is not logged", routes[2]);
-      state_routes();
+      state_route(ApiRoute::kMaps, "List the maps with their sizes", "Varve_Maps");
+      state_route(ApiRoute::kRecords, "Get one record, or a page of a map", "Varve_Page");
+      state_route(ApiRoute::kChanges, "Copy the maps, and follow their changes", "Varve_Changes");
     });
     object("components/schemas", [&] {
-      error_type();
-      state_types();
+      for (const auto& [name, fields] : own_types()) member(name, [&] { own_object(fields); });
       // NOLINTNEXTLINE(modernize-loop-convert): each one may add others
       for (std::size_t i = 0; i < named_.size(); ++i) {
         const Named named = named_[i];
@@ -82,19 +118,41 @@ class OpenApiWriter {
     });
   }
 
-  void route(ApiRoute which, const char* summary, const ApiTypes& types) {
+  void post(ApiRoute which, const char* summary, bool is_json, const Fill& request,
+            const Fill& response) {
     const std::string_view path = kApiPaths.at(static_cast<std::size_t>(which));
-    const Fill post = [&] {
+    const Fill operation = [&] {
       json_.field("operationId", path.substr(path.rfind('/') + 1));
       json_.field("summary", summary);
       parameters(which);
       object("requestBody", [&] {
         json_.flag("required", true);
-        content(types.request.has_value(), [&] { reference(types.request->type()); });
+        content(is_json, request);
       });
-      object("responses", [&] { responses(which, types); });
+      object("responses", [&] { responses(which, is_json, response); });
     };
-    member(path, [&] { object("post", post); });
+    member(path, [&] { object("post", operation); });
+  }
+
+  void route(ApiRoute which, const char* summary, const ApiTypes& types) {
+    const Fill reply = [&] {
+      json_.field("type", "object");
+      object("properties", [&] {
+        for (const char* name : {"txid", "code"})
+          object(name, [&] { type_of(capnp::schema::Type::UINT64); });
+        if (types.answer) object("answer", [&] { reference(types.answer->type()); });
+        plain("data", "string");
+        plain("data_hex", "string");
+        if (which == ApiRoute::kQuery) plain("tag", "string");
+      });
+      json_.texts("required", {"txid", "code"});
+    };
+    const Fill request = [&] { reference(types.request->type()); };
+    post(which, summary, types.request.has_value(), request, reply);
+  }
+
+  void state_route(ApiRoute which, const char* summary, const std::string& type) {
+    post(which, summary, true, [&] { own_type(type + "Request"); }, [&] { own_type(type); });
   }
 
   void parameters(ApiRoute which) {
@@ -152,28 +210,12 @@ class OpenApiWriter {
     });
   }
 
-  void responses(ApiRoute which, const ApiTypes& types) {
-    const Fill properties = [&] {
-      for (const char* name : {"txid", "code"})
-        object(name, [&] { type_of(capnp::schema::Type::UINT64); });
-      if (types.answer) object("answer", [&] { reference(types.answer->type()); });
-      plain("data", "string");
-      plain("data_hex", "string");
-      if (which == ApiRoute::kQuery) plain("tag", "string");
-    };
+  void responses(ApiRoute which, bool is_json, const Fill& answer) {
     object("200", [&] {
-      json_.field("description", "The program's reply");
+      json_.field("description", reads_state(which) ? "The answer" : "The program's reply");
       response_headers(which == ApiRoute::kSubmit);
-      content(types.request.has_value(), [&] {
-        json_.field("type", "object");
-        object("properties", properties);
-        json_.texts("required", {"txid", "code"});
-      });
+      content(is_json, answer);
     });
-    error_response();
-  }
-
-  void error_response() {
     object("default", [&] {
       json_.field("description", "An error");
       response_headers(false);
@@ -181,118 +223,25 @@ class OpenApiWriter {
     });
   }
 
-  void error_type() {
-    object("Varve_Error", [&] {  // no type of Cap'n Proto has such a name
-      json_.field("type", "object");
-      object("properties", [&] {
-        plain("error", "string");
-        plain("text", "string");
-        plain("may_have_taken_effect", "boolean");
-        plain("skipped", "boolean");
-      });
-      json_.texts("required", {"error", "text", "may_have_taken_effect"});
-    });
-  }
-
-  // The document is open to each client, so it does not describe the records themselves (C8).
-  void state_route(ApiRoute which, const char* summary, const Fill& request, const char* response) {
-    const std::string_view path = kApiPaths.at(static_cast<std::size_t>(which));
-    const Fill post = [&] {
-      json_.field("operationId", path.substr(path.rfind('/') + 1));
-      json_.field("summary", summary);
-      parameters(which);
-      object("requestBody", [&] { content(true, [&] { own_object(request, {}); }); });
-      object("responses", [&] {
-        object("200", [&] {
-          json_.field("description", "The answer");
-          response_headers(false);
-          content(true, [&] { own_type(response); });
-        });
-        error_response();
-      });
-    };
-    member(path, [&] { object("post", post); });
-  }
-
-  void state_routes() {
-    const auto flags = [this] {
-      plain("secrets", "boolean");
-      plain("plain_integers", "boolean");
-    };
-    const Fill of_records = [&] {
-      plain("map", "string");
-      any_values({"key", "after"});
-      plain("next", "string");
-      member("limit", [&] { integer(1, kPageRecordsMax); });
-      flags();
-    };
-    const Fill of_changes = [&] {
-      list("maps", [&] { json_.field("type", "string"); });
-      plain("cursor", "string");
-      member("wait", [&] { integer(0, state_wire::kWaitMax.count()); });
-      flags();
-    };
-    state_route(ApiRoute::kMaps, "List the maps with their sizes", [] {}, "Varve_Maps");
-    state_route(ApiRoute::kRecords, "Get one record, or a page of a map", of_records, "Varve_Page");
-    state_route(ApiRoute::kChanges, "Copy the maps, and follow their changes", of_changes,
-                "Varve_Changes");
-  }
-
-  void state_types() {
-    const auto type = [this](const char* name, const std::vector<std::string>& required,
-                             const Fill& properties) {
-      member(name, [&] { own_object(properties, required); });
-    };
-    const auto count = [this](const char* name) {
-      member(name, [&] { type_of(capnp::schema::Type::UINT64); });
-    };
-    type("Varve_Map", {"name", "records"}, [&] { plain("name", "string"), count("records"); });
-    type("Varve_Maps", {"txid", "maps"}, [&] {
-      count("txid");
-      list("maps", [&] { own_type("Varve_Map"); });
-    });
-    type("Varve_Record", {"key", "record"}, [&] { any_values({"key", "record"}); });
-    type("Varve_Page", {"txid", "records"}, [&] {
-      count("txid");
-      list("records", [&] { own_type("Varve_Record"); });
-      plain("next", "string");
-    });
-    type("Varve_Change", {"map", "key"}, [&] {
-      plain("map", "string");
-      any_values({"key", "record", "before"});
-      plain("erased", "boolean");
-    });
-    type("Varve_Transaction", {"txid", "changes"}, [&] {
-      count("txid");
-      plain("copy", "boolean");
-      plain("time", "string");
-      plain("submitter", "string");
-      list("changes", [&] { own_type("Varve_Change"); });
-    });
-    type("Varve_Changes", {"starts_over", "transactions", "txid", "exact", "cursor"}, [&] {
-      plain("starts_over", "boolean");
-      list("transactions", [&] { own_type("Varve_Transaction"); });
-      count("txid");
-      plain("exact", "boolean");
-      plain("cursor", "string");
-    });
-  }
-
-  void own_object(const Fill& properties, const std::vector<std::string>& required) {
+  void own_object(const OwnFields& fields) {
+    std::vector<std::string> required;
     json_.field("type", "object");
-    object("properties", properties);
+    object("properties", [&] {
+      for (const OwnField& field : fields) {
+        member(field.name, [&] { own_field(field.type); });
+        if (field.is_required) required.emplace_back(field.name);
+      }
+    });
     if (!required.empty()) json_.texts("required", required);
   }
+  void own_field(std::string_view type) {
+    if (type == "count") return type_of(capnp::schema::Type::UINT64);
+    const bool is_own = type.starts_with("Varve_");
+    if (!type.empty()) json_.field("type", is_own || type == "strings" ? "array" : type);
+    if (type == "strings") plain("items", "string");
+    if (is_own) object("items", [&] { own_type(std::string(type)); });
+  }
   void own_type(const std::string& name) { json_.field("$ref", "#/components/schemas/" + name); }
-  void any_values(std::initializer_list<const char*> names) {
-    for (const char* name : names) member(name, [] {});
-  }
-  void list(const char* name, const Fill& items) {
-    member(name, [&] {
-      json_.field("type", "array");
-      object("items", items);
-    });
-  }
 
   // Each route has its own copy of the schema, so a type is known by its id.
   void reference(capnp::Schema type) {
@@ -354,8 +303,10 @@ class OpenApiWriter {
   void property(capnp::StructSchema::Field field) {
     const auto about = field.getProto();
     const capnp::Type type = field.getType();
-    const bool has_default = about.isSlot() && about.getSlot().getHadExplicitDefault() &&
-                             about.getDiscriminantValue() == capnp::schema::Field::NO_DISCRIMINANT;
+    const bool is_member = about.getDiscriminantValue() != capnp::schema::Field::NO_DISCRIMINANT;
+    const bool has_default =
+        about.isSlot() && about.getSlot().getHadExplicitDefault() && !is_member;
+    if (is_member) json_.flag("x-omitempty", true);  // or Go sends null for each other member
     if (type.isStruct() && about.isSlot() && !has_default) return struct_or_null(type.asStruct());
     type_of(type, true);
     if (!has_default) return;
@@ -383,7 +334,7 @@ class OpenApiWriter {
     };
     switch (type.which()) {
       case Kind::VOID:
-        return void_type(is_field);
+        return void_type();
       case Kind::BOOL:
         return json_.field("type", "boolean");
       case Kind::INT8:
@@ -434,14 +385,10 @@ class OpenApiWriter {
     json_.field("pattern", pattern);
   }
   // An answer has null, which Go cannot tell from a missing field unless it keeps the raw text.
-  void void_type(bool is_field) {
-    if (!is_field) return json_.field("type", "null");
-    json_.texts("type", {"object", "null"});
-    json_.field("maxProperties", std::uint64_t{0});
-    json_.field("description", "Has no value: send {} or null.");
+  void void_type() {
+    json_.field("type", "null");
     json_.field("x-go-type", "json.RawMessage");
     json_.flag("x-go-type-skip-optional-pointer", true);
-    json_.flag("x-omitempty", true);
   }
 
   // See JsonWriter for the numbers that are texts.

@@ -62,8 +62,9 @@ Result<void> put_in_order(const StructPlan& plan, GivenFields& given) {
   const auto is_member = [&](const GivenField& one) { return one.place == plan.fields.size(); };
   if (std::ranges::any_of(given,
                           [&](auto& one) { return !one.value->is_null && is_member(one); })) {
-    const auto rest = std::ranges::remove_if(
-        given, [&](const GivenField& one) { return one.value->is_null && is_member(one); });
+    const auto rest = std::ranges::remove_if(given, [&](const GivenField& one) {
+      return one.value->is_null && is_member(one) && !one.field->type.isVoid();
+    });
     given.erase(rest.begin(), rest.end());
   }
   std::ranges::sort(given, {}, &GivenField::place);
@@ -220,9 +221,6 @@ Result<void> MessageFiller::fill_field(capnp::AnyStruct::Builder& target, const 
     const capnp::StructSchema group = field.type.asStruct();
     return fill_struct(target, group, plans_.of(group), value);
   }
-  // Such a client cannot send null for only the member that it has chosen.
-  if (is_request_ && field.type.isVoid() && value.shape == Shape::kObject && value.child_count == 0)
-    return ok();
   ASSIGN_OR_RETURN(const std::uint64_t bits, bits_for(field.type, value));
   write_bits(target.getDataSection(), field.offset, bits_of(field.type.which()),
              bits ^ field.default_bits);

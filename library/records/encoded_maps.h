@@ -36,7 +36,8 @@ class EncodedMaps {
   virtual Result<std::string> entries(const StateView& view, std::size_t map, Bytes from,
                                       std::uint32_t count) const = 0;
 
-  // The state machine's thread calls these two.
+  // The state machine's thread calls these three.
+  virtual std::uint64_t checksum() const = 0;  // of all maps, and of nothing else
   virtual std::vector<Status::Memory::Map> usage() const = 0;
   // `notes` gets the changes of each later transaction that is not undone. Null: nobody does.
   virtual void set_notes(ChangeNotes* notes) = 0;

@@ -25,8 +25,7 @@ Result<ChangeCursor> ChangeCursor::of_text(std::string_view text) {
   const std::string_view fields = outer.bytes();
   FieldReader in(fields);
   const bool is_known = in.number() == kCursorVersion;
-  ChangeCursor cursor{
-      {in.number(), in.number()}, in.number(), TxId{in.number()}, in.number(), in.number() != 0};
+  ChangeCursor cursor{TxId{in.number()}, in.number(), in.number(), in.number() != 0};
   if (in.has_more()) cursor.copy = {std::string(in.bytes()), std::string(in.bytes())};
   if (is_known && in.is_complete() && outer.is_complete() &&
       digest == keyed_digest_of(as_bytes(fields), 0))
@@ -37,8 +36,7 @@ Result<ChangeCursor> ChangeCursor::of_text(std::string_view text) {
 
 std::string ChangeCursor::text() const {
   FieldWriter out;
-  out.number(kCursorVersion).number(journal.low).number(journal.high).number(lineage);
-  out.number(txid.value).number(choice).number(is_behind);
+  out.number(kCursorVersion).number(txid.value).number(checksum).number(choice).number(is_behind);
   if (copy) out.bytes(copy->map).bytes(copy->position);
   const std::string fields = out.take();
   return hex_of(as_bytes(out.number(keyed_digest_of(as_bytes(fields), 0)).bytes(fields).take()));
@@ -53,15 +51,12 @@ std::uint64_t ChangeCursor::choice_of(std::vector<std::string> maps) {
 }
 
 Result<void> ChangeCursor::check(const ChangeRing::Extent& ring, std::uint64_t its_choice) const {
-  if (journal != ring.journal || lineage != ring.lineage)
-    return fail(ErrorCode::kExpired,
-                "the cursor is of another journal, or from before a restore or a repair");
   if (choice != its_choice)
     return fail(ErrorCode::kExpired, "the cursor is of another choice of maps");
   if (txid < ring.complete_after)
     return fail(ErrorCode::kExpired,
                 fmt::format("the cursor is at txid {}, and this replica has only the changes "
-                            "behind txid {} (changes_bytes_max)",
+                            "after txid {} (changes_bytes_max)",
                             txid.value, ring.complete_after.value));
   return ok();
 }

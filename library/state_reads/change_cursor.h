@@ -30,9 +30,8 @@ struct ChangeCursor {
   // kExpired: that ring cannot continue this cursor for a reader of those maps (C4).
   Result<void> check(const ChangeRing::Extent& ring, std::uint64_t its_choice) const;
 
-  Uuid journal;
-  std::uint64_t lineage = 0;
-  TxId txid;  // the reader has each change up to here
+  TxId txid;                   // the reader has each change up to here
+  std::uint64_t checksum = 0;  // of all maps, at that txid
   std::uint64_t choice = 0;
   bool is_behind = false;      // the last answer was full, so more changes wait
   std::optional<Copy> copy{};  // nullopt: the copy is complete

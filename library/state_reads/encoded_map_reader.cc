@@ -1,4 +1,4 @@
-// A MapReader for a map of a binding. A position is the lowest key that may follow.
+// A MapReader for a map of a binding.
 #include <fmt/format.h>
 
 #include <bit>
@@ -49,15 +49,32 @@ class EncodedMapReader final : public MapReader {
 
   Result<void> find(std::string_view key, const Visit& visit) override {
     ASSIGN_OR_RETURN(const std::string wanted, typed_key(key));
-    return scan(wanted, [&](StoredRecord stored) -> Result<bool> {
-      if (as_text(stored.key) == wanted) TRY(visit(stored));
-      return false;
+    return scan_from(wanted, [&](StoredRecord stored) -> Result<bool> {
+      return as_text(stored.key) == wanted ? visit(stored) : false;
     });
   }
 
   Result<void> scan(std::string_view position, const Visit& visit) override {
+    if (position.empty()) return scan_from("", visit);
+    ASSIGN_OR_RETURN(const std::string after, typed_key(position.substr(1)));
+    return scan_from(after + '\0', visit);
+  }
+
+  std::string position_of(StoredRecord stored) override {
+    return kPositionOfKey + typed_text(stored.key);
+  }
+
+  Result<void> show(StoredRecord stored, KeyedRecord& shown) override {
+    if (question_.form == RecordForm::kBytes)
+      shown = {typed_text(stored.key), std::string(as_text(stored.record))};
+    else
+      shown = {json_of(map_.keys, stored.key), json_of(map_.values, stored.record)};
+    return ok();
+  }
+
+ private:
+  Result<void> scan_from(std::string from, const Visit& visit) {
     constexpr std::uint32_t kEntriesOfCallMax = 4096;
-    std::string from(position);
     // The first calls are small, because the caller may want only one entry.
     for (std::uint32_t count = 1;; count = std::min(16 * count, kEntriesOfCallMax)) {
       ASSIGN_OR_RETURN(const std::string fields,
@@ -65,39 +82,20 @@ class EncodedMapReader final : public MapReader {
       FieldReader in(fields);
       in.number();
       if (!in.has_more()) return ok();
-      StoredRecord stored;
       while (in.has_more()) {
-        stored = {as_bytes(in.bytes()), as_bytes(in.bytes())};
+        const StoredRecord stored{as_bytes(in.bytes()), as_bytes(in.bytes())};
         ASSIGN_OR_RETURN(const bool goes_on, visit(stored));
         if (!goes_on) return ok();
+        from.assign(as_text(stored.key)).push_back('\0');
       }
-      from = position_of(stored);
     }
   }
 
-  std::string position_of(StoredRecord stored) override {
-    return std::string(as_text(stored.key)) + '\0';
+  std::string typed_text(Bytes key) const {
+    if (const auto number = integer_in(map_.keys, key)) return std::to_string(*number);
+    return map_.keys == Codec::kString ? std::string(as_text(key)) : hex_of(key);
   }
 
-  Result<std::string> position_of_key(std::string_view key) override {
-    ASSIGN_OR_RETURN(const std::string bytes, typed_key(key));
-    return position_of({as_bytes(bytes), {}});
-  }
-
-  Result<void> show(StoredRecord stored, KeyedRecord& shown) override {
-    if (question_.form != RecordForm::kBytes) {
-      shown = {json_of(map_.keys, stored.key), json_of(map_.values, stored.record)};
-      return ok();
-    }
-    shown.record = as_text(stored.record);
-    if (const auto number = integer_in(map_.keys, stored.key))
-      shown.key = std::to_string(*number);
-    else
-      shown.key = map_.keys == Codec::kString ? as_text(stored.key) : hex_of(stored.key);
-    return ok();
-  }
-
- private:
   Result<std::string> typed_key(std::string_view text) const {
     std::optional<std::string> key(text);
     if (map_.keys == Codec::kBytes) key = bytes_from_hex(text);

@@ -21,6 +21,9 @@
 
 namespace varve {
 
+// This letter and a typed key are the position of that key.
+inline constexpr char kPositionOfKey = 'k';
+
 class MapReader {
  public:
   // Returns false to end the scan.
@@ -29,13 +32,12 @@ class MapReader {
   virtual ~MapReader() = default;
 
   virtual Result<std::uint64_t> size() = 0;
-  // Visits the record of that key, if the map has one. The key is as a person types it.
+  // Visits the record of that key, if any. `visit` returns false. The key is as a person types it.
   virtual Result<void> find(std::string_view key, const Visit& visit) = 0;
   // Visits the records behind a position, in their order. An empty position is before all records.
   virtual Result<void> scan(std::string_view position, const Visit& visit) = 0;
   // A position stays valid when its record is erased, and at each replica.
   virtual std::string position_of(StoredRecord stored) = 0;
-  virtual Result<std::string> position_of_key(std::string_view key) = 0;
   // The record may also be one that the view lacks.
   virtual Result<void> show(StoredRecord stored, KeyedRecord& shown) = 0;
 };

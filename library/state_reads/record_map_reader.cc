@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <exception>
+#include <optional>
 #include <vector>
 
+#include "base/out_of_memory.h"
 #include "base/result.h"
 #include "library/json/any_bytes.h"
 #include "library/json/json_element.h"
@@ -27,9 +29,7 @@ namespace {
 using detail::KeyCopy;
 using detail::KeyPart;
 
-// A position is one of these letters, and then a typed key or a record. A key that is an object of
-// the program may have no text, so its record stands for it.
-constexpr char kPositionOfKey = 'k';
+// A key that is an object of the program may have no text, so its record stands for it.
 constexpr char kPositionOfRecord = 'r';
 
 void write_key_part(const KeyPart& part, JsonWriter& json) {
@@ -47,20 +47,18 @@ void write_plain_key(detail::KeySpan key, JsonWriter& json) {
   json.end_array();
 }
 
-// Resets each secret field. False: the value has none. No key lies deeper than `levels`.
-bool clear_secrets(const CompiledSchema& schema, capnp::DynamicValue::Builder value, int levels) {
+// Resets each secret field. False: the value has none.
+bool clear_secrets(const CompiledSchema& schema, capnp::DynamicValue::Builder value) {
   bool has_any = false;
-  if (levels > 0 && value.getType() == capnp::DynamicValue::LIST) {
+  if (value.getType() == capnp::DynamicValue::LIST) {
     auto list = value.as<capnp::DynamicList>();
-    if (list.getSchema().getElementType().isStruct() && list.size() > 0)
-      has_any = clear_secrets(schema, list[0], levels - 1);
-  } else if (levels > 0 && value.getType() == capnp::DynamicValue::STRUCT) {
+    for (unsigned i = 0; i < list.size(); ++i) has_any |= clear_secrets(schema, list[i]);
+  } else if (value.getType() == capnp::DynamicValue::STRUCT) {
     auto fields = value.as<capnp::DynamicStruct>();
     for (const capnp::StructSchema::Field field : fields.getSchema().getFields()) {
       if (!fields.has(field)) continue;
-      const bool is_secret = schema.is_secret(field);
-      if (is_secret) fields.clear(field);
-      if (is_secret || clear_secrets(schema, fields.get(field), levels - 1)) has_any = true;
+      if (schema.is_secret(field)) fields.clear(field);
+      has_any |= schema.is_secret(field) || clear_secrets(schema, fields.get(field));
     }
   }
   return has_any;
@@ -96,34 +94,26 @@ class RecordMapReader final : public MapReader {
   }
 
   std::string position_of(StoredRecord stored) override {
-    if (has_object_keys()) return kPositionOfRecord + std::string(as_text(stored.record));
-    const KeyCopy key = key_of(stored.record);
-    if (layout_.count == 1) return kPositionOfKey + detail::text_of_key(key.parts());
-    return kPositionOfKey +
-           json_for(question_, [&](JsonWriter& json) { write_plain_key(key.parts(), json); });
-  }
-
-  Result<std::string> position_of_key(std::string_view key) override {
-    return kPositionOfKey + std::string(key);
+    if (const auto text = typed_text(key_of(stored.record))) return kPositionOfKey + *text;
+    return kPositionOfRecord +
+           without_secrets(stored.record).value_or(std::string(as_text(stored.record)));
   }
 
   Result<void> show(StoredRecord stored, KeyedRecord& shown) override {
     const KeyCopy key = key_of(stored.record);
     if (question_.form == RecordForm::kBytes) {
-      shown.key = detail::text_of_key(key.parts());
+      shown.key = typed_text(key).value_or("");
       shown.record = as_text(stored.record);
       return ok();
     }
     shown.key = json_for(question_, [&](JsonWriter& json) { write_key(key, json); });
-    bool is_secret = false;
     TRY(printer_.read(stored.record, [&](capnp::DynamicStruct::Reader record) {
-      is_secret = has_secret_key(record, key);
       shown.record = json_for(question_, [&](JsonWriter& json) {
         printer_.print_part(stored.record, record, table_.type(), json);
       });
     }));
     // One text in place of all keys would merge the records of a mirror.
-    if (!is_secret) return ok();
+    if (!has_secret_key(stored.record, key)) return ok();
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the key of {} is secret: ask for the secrets, or choose other maps",
                             table_.name()));
@@ -164,32 +154,43 @@ class RecordMapReader final : public MapReader {
     return fail(ErrorCode::kInvalidArgument, "the position is not of " + table_.name());
   }
 
+  // The text for typed_key(). nullopt: the key is an object that has none.
+  std::optional<std::string> typed_text(const KeyCopy& key) const {
+    std::string text = detail::text_of_key(key.parts());
+    if (layout_.count > 1 &&
+        (text.starts_with('[') || std::ranges::count(text, '/') >= layout_.count))
+      return json_for(question_, [&](JsonWriter& json) { write_plain_key(key.parts(), json); });
+    if (!has_object_keys()) return text;
+    const KeyCopy again = detail::key_of_text(text, layout_);
+    if (again.is_set() && detail::compare_keys(again.parts(), key.parts()) == 0) return text;
+    return std::nullopt;
+  }
+
   void write_key(const KeyCopy& key, JsonWriter& json) const {
     if (!has_object_keys()) return write_plain_key(key.parts(), json);
-    const std::string text = detail::text_of_key(key.parts());
-    const KeyCopy again = detail::key_of_text(text, layout_);
-    if (!again.is_set() || detail::compare_keys(again.parts(), key.parts()) != 0)
-      return json.null();
-    write_any_text(text, json);
+    const std::optional<std::string> text = typed_text(key);
+    text ? write_any_text(*text, json) : json.null();
+  }
+
+  // nullopt: the record has nothing to hide.
+  std::optional<std::string> without_secrets(Bytes record) const {
+    if (schema_ == nullptr || !schema_->has_secrets()) return std::nullopt;
+    capnp::MallocMessageBuilder message(static_cast<unsigned>(record.size() / 8));
+    message.setRoot(detail::ReadRecord(record).root);
+    if (!clear_secrets(*schema_, message.getRoot<capnp::DynamicStruct>(table_.type())))
+      return std::nullopt;
+    const kj::Array<capnp::word> words =
+        message.getRoot<capnp::AnyStruct>().asReader().canonicalize();
+    return std::string(words.asChars().begin(), words.asChars().size());
   }
 
   // Only the key function knows which fields it reads. So it gets the record without the secrets.
-  bool has_secret_key(capnp::DynamicStruct::Reader record, const KeyCopy& key) const {
-    constexpr int kKeyLevelsMax = 8;
-    if (schema_ == nullptr || !schema_->has_secrets()) return false;
-    capnp::MallocMessageBuilder message(static_cast<unsigned>(record.totalSize().wordCount + 1));
-    message.setRoot(record);
-    if (!clear_secrets(*schema_, message.getRoot<capnp::DynamicStruct>(table_.type()),
-                       kKeyLevelsMax))
-      return false;
-    KeyCopy other;
-    detail::KeyCopier copier(other, {});
-    try {
-      source_.key_of(message.getRoot<capnp::AnyStruct>().asReader(), copier);
-    } catch (const std::exception&) {
-      return true;
-    }
-    return detail::compare_keys(other.parts(), key.parts()) != 0;
+  bool has_secret_key(Bytes record, const KeyCopy& key) const try {
+    const std::optional<std::string> bare = without_secrets(record);
+    return bare && detail::compare_keys(key_of(as_bytes(*bare)).parts(), key.parts()) != 0;
+  } catch (const std::exception& error) {
+    if (is_lack_of_memory(error)) throw;
+    return true;
   }
 
   const detail::RecordTable& table_;  // only its constants are read

@@ -71,21 +71,19 @@ class StateAnswer {
                                  std::size_t end_bytes, std::uint64_t limit, const auto& write) {
     MapReader& map = reader(place);
     std::string last;
+    std::uint64_t count = 0;
     bool has_more = false;
     const auto visit = [&](StoredRecord stored) -> Result<bool> {
       has_more = !last.empty();
       if (has_more) return false;
       TRY(map.show(stored, shown_));
       write();
-      if (--limit == 0 || body_.size() >= end_bytes) last = map.position_of(stored);
+      if (++count >= limit || body_.size() >= end_bytes) last = map.position_of(stored);
+      if (last.size() > kPositionBytesMax) last.clear();  // the page goes on to a shorter key
       return true;
     };
     TRY(map.scan(position, visit));
-    if (!has_more) return "";
-    if (last.size() <= kPositionBytesMax) return last;
-    return fail(ErrorCode::kTooLarge,
-                fmt::format("a page of {} would end at a key of {} bytes; the limit is {}",
-                            *names_[place], last.size(), kPositionBytesMax));
+    return has_more ? last : "";
   }
 
   Result<std::string> records(std::size_t place) {
@@ -99,9 +97,7 @@ class StateAnswer {
       std::optional<std::string> position = bytes_from_hex(question_.token);
       if (!position)
         return fail(ErrorCode::kInvalidArgument, "next: expected the `next` of an earlier page");
-      if (question_.key) {
-        ASSIGN_OR_RETURN(position, reader(place).position_of_key(*question_.key));
-      }
+      if (question_.key) position = kPositionOfKey + *question_.key;
       ASSIGN_OR_RETURN(next, write_page(place, *position, 2 * kPartBytes, question_.limit, write));
     }
     return FieldWriter().bytes(hex_of(as_bytes(next))).fields(body_).take();
@@ -113,20 +109,10 @@ class StateAnswer {
     // The view and the ring must be of one state (C3).
     if (tail.extent.generation != read_.generation)
       return fail(ErrorCode::kBusy, "this replica has loaded its state anew: ask again");
-    ChangeCursor cursor{.journal = tail.extent.journal,
-                        .lineage = tail.extent.lineage,
-                        .txid = view_.txid(),
-                        .choice = choice,
-                        .copy = ChangeCursor::Copy()};
-    if (read_.cursor) {
-      cursor = *read_.cursor;
-      TRY(cursor.check(tail.extent, choice));
-      if (cursor.txid > view_.txid())
-        return fail(ErrorCode::kExpired,
-                    fmt::format("the cursor is at txid {}, and the log ends at txid {}",
-                                cursor.txid.value, view_.txid().value));
-      TRY(write_changes(tail, cursor));
-    }
+    ChangeCursor cursor = read_.cursor.value_or(
+        {.txid = view_.txid(), .choice = choice, .copy = ChangeCursor::Copy()});
+    if (read_.cursor) TRY(cursor.check(tail.extent, choice));
+    TRY(write_changes(tail, cursor));
     // A page follows all changes of its view, so no older change can undo the page (C5).
     if (cursor.copy && !cursor.is_behind) TRY(write_copy(cursor));
     FieldWriter out;
@@ -139,9 +125,16 @@ class StateAnswer {
 
   // The ring may have later transactions, which no reader may see yet (C2).
   Result<void> write_changes(ChangeRing::Tail& tail, ChangeCursor& cursor) {
-    for (auto next = tail.next(); next && next->txid <= view_.txid(); next = tail.next()) {
-      cursor.is_behind = body_.size() >= kPartBytes && next->txid > cursor.txid;
-      if (cursor.is_behind) return ok();
+    std::optional<ChangeRing::Transaction> next = tail.next();
+    const auto checksum = [&] { return next ? next->checksum_before : tail.extent.checksum; };
+    // A restore, a repair, a forced skip or a changed replay gives a txid another state
+    // (C4).
+    if (read_.cursor && (cursor.txid > view_.txid() || cursor.checksum != checksum()))
+      return fail(ErrorCode::kExpired,
+                  fmt::format("the cursor is of a state at txid {} that this replica has not had",
+                              cursor.txid.value));
+    for (; next && next->txid <= view_.txid(); next = tail.next()) {
+      if (body_.size() >= kPartBytes && next->txid > cursor.txid) break;
       cursor.txid = next->txid;
       bool has_head = false;
       for (Bytes rest = next->changes; !rest.empty();) {
@@ -153,8 +146,9 @@ class StateAnswer {
         state_wire::write_change(body_, *names_[change.map], shown_, change.is_erased);
       }
     }
-    cursor.is_behind = false;
-    cursor.txid = view_.txid();
+    cursor.is_behind = next && next->txid <= view_.txid();
+    if (!cursor.is_behind) cursor.txid = view_.txid();
+    cursor.checksum = checksum();
     return ok();
   }
 

@@ -65,8 +65,11 @@ Task<void> StateReads::wait_for_change(std::list<Waiting>::iterator waiting) {
   const TxId seen = waiting->read.cursor.value().txid;
   const std::chrono::nanoseconds until = clock_.now() + waiting->read.question.wait;
   co_await clock_.after(std::min(kChangeBatchTime, waiting->read.question.wait));
-  while (replica_.ring->extent().newest <= seen && clock_.now() < until)
-    co_await replica_.when_applied().exclusiveJoin(clock_.after(until - clock_.now()));
+  // The wait wakes each second, so that a client that has left frees its place.
+  while (replica_.ring->extent().newest <= seen && clock_.now() < until &&
+         !waiting->query.abandoned.stop_requested())
+    co_await replica_.when_applied().exclusiveJoin(clock_.after(
+        std::min<std::chrono::nanoseconds>(until - clock_.now(), std::chrono::seconds(1))));
   run(std::move(waiting->query), std::move(waiting->read));
   waiting_.erase(waiting);
 }

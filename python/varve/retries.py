@@ -5,7 +5,7 @@ import json
 import math
 import random
 import time
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import cast
 
 import h11
@@ -17,7 +17,8 @@ from varve.steps import Steps, Wait
 from varve.writers import Writer
 
 HEARTBEATS_MAX = 98  # even an endless patience leaves a server that never ends a request
-OTHER_JOURNAL = 412
+NO_SUCH_ROUTE, CURSOR_EXPIRED, OTHER_JOURNAL = 404, 410, 412
+CURSOR_SEARCH_S = 5
 TIMEOUTS = (408, 499)
 IDENTITY = ("varve-journal", "varve-lineage")
 
@@ -29,8 +30,7 @@ class Request:
     has_effect: bool = False
     writer: Writer | None = None  # its number makes a repeat harmless
     wait_s: int = 0  # for which the server may hold the request
-    # After such a status each other server gets one attempt. If all fail, that status is Refused.
-    asks_others_after: Collection[int] = ()
+    reads_state: bool = False  # a server of 0.9.0 lacks the route, and a cursor can expire
     lease_s: float | None = None  # the request renews this lease: it hurries, and never gives up
 
 
@@ -76,7 +76,7 @@ class Sender:
         server, silence_s, pause_s = self._server, attempt_s, 0.02
         is_in_doubt = False
         of_other_journal = set()
-        refusal, refused_by = None, server  # with a status of `asks_others_after`
+        search_end = math.inf  # for a server that can continue the cursor
         while True:
             if request.writer:
                 count, headers = 0, request.writer.headers(is_in_doubt)
@@ -104,19 +104,16 @@ class Sender:
             facts = (f"{self._servers[server]}: {error}", is_in_doubt, error.status, error.code,
                      error.skipped)
             self._check_open(is_in_doubt)
-            if error.status in request.asks_others_after:
-                if not refusal:
-                    refusal, refused_by = Refused(*facts), server
-            elif is_final(error) or isinstance(error.__cause__, TooLarge):
+            if request.reads_state and error.status == CURSOR_EXPIRED:
+                search_end = min(search_end, time.monotonic() + min(CURSOR_SEARCH_S, patience_s))
+                if time.monotonic() >= search_end:
+                    raise Refused(*facts)
+            elif ((is_final(error) or isinstance(error.__cause__, TooLarge))
+                  and not (request.reads_state and error.status == NO_SUCH_ROUTE)):
                 raise Refused(*facts)
             if 2 * len(of_other_journal) > len(self._servers):
                 raise JournalChanged(*facts)
             server = (server + 1) % len(self._servers)
-            if refusal:
-                if server == refused_by:
-                    refusal.may_have_taken_effect = is_in_doubt
-                    raise refusal
-                continue
             # A fleet that retries at once, and in step, keeps an overloaded server busy.
             yield from self.sleep(min(time.monotonic() + pause_s * random.uniform(0.5, 1), end),
                                   is_in_doubt)

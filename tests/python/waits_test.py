@@ -19,7 +19,6 @@ from unittest import mock
 from harness import PATIENCE_S, main  # it finds the package
 
 import varve
-from varve.retries import Request
 
 LONG_S = 10 * PATIENCE_S  # a case fails before any timeout of this length
 HEAD = b"HTTP/1.1 200 OK\r\nVarve-Journal: j\r\nVarve-Lineage: 0\r\n"
@@ -198,20 +197,13 @@ class EachClient:
         for _ in range(2):
             self.assertEqual(self.begin(client.query, {}).result(PATIENCE_S).txid, 1)
 
-    def test_after_a_chosen_status_each_other_server_gets_one_attempt(self):
-        def get(*statuses):
-            servers = [self.server(whole(b"[7]") if one == 200 else refusal(one))
-                       for one in statuses]
-            client = self.client(*servers)
-            begun = self.begin(client._run, client._sender.send(
-                Request("/v1/any", wait_s=1, asks_others_after={410})))
-            begun.exception(PATIENCE_S)
-            self.assertEqual([[one.command for one in server.requests] for server in servers],
-                             [["GET"]] * 3)
-            return begun
-
-        self.assertEqual(get(410, 410, 200).result().json(), [7])
-        self.assertEqual(self.error_of(get(410, 410, 503), varve.Refused).status, 410)
+    def test_a_reader_of_changes_passes_an_old_server_and_an_expired_cursor(self):
+        batch = b'{"starts_over":false,"transactions":[],"cursor":"b","txid":7,"exact":true}'
+        servers = [self.server(refusal(410), refusal(410)), self.server(refusal(404), refusal(404)),
+                   self.server(refusal(503), whole(batch))]
+        changes = self.client(*servers).changes("a")
+        self.assertEqual(self.begin(self.next, changes).result(PATIENCE_S).txid, 7)
+        self.assertEqual([len(server.requests) for server in servers], [2, 2, 2])
 
     def test_keep_lease_has_no_end_of_patience_and_ends_at_another_code(self):
         server = self.server(whole(), refusal(503), refusal(503), whole(),

@@ -86,9 +86,14 @@ Result<void> print_records(const StateOptions& options, ClientOptions access, St
 }
 
 void print_batch(const ChangeBatch& batch, StandardOutput& out) {
-  if (batch.starts_over) out.write("{\"starts_over\":true}\n");
-  for (const TransactionChanges& transaction : batch.transactions) print_line(transaction, out);
   JsonWriter json(out);
+  if (batch.starts_over) {
+    json.begin_object();
+    json.flag("starts_over", true);
+    json.end_object();
+    json.end_line();
+  }
+  for (const TransactionChanges& transaction : batch.transactions) print_line(transaction, out);
   json.begin_object();
   json.field("txid", batch.txid.value);
   json.flag("exact", batch.is_exact);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <new>
+#include <utility>
 
 #include "base/check.h"
 
@@ -16,6 +17,7 @@ constexpr std::size_t kChunksMin = 16;
 struct TransactionHead {
   TxId txid;
   std::uint64_t wall_us;
+  std::uint64_t checksum_before;
   std::uint32_t change_bytes;
   std::uint32_t submitter_bytes;
 
@@ -35,23 +37,17 @@ std::optional<ChangeRing::Transaction> ChangeRing::Tail::next() {
     rest = rest.subspan(head.bytes());
     if (rest.empty()) unread_.pop_front();
     if (head.txid > after_)
-      return Transaction{head.txid, head.wall_us,
+      return Transaction{head.txid, head.wall_us, head.checksum_before,
                          as_text(body.subspan(head.change_bytes, head.submitter_bytes)),
                          body.first(head.change_bytes)};
   }
   return std::nullopt;
 }
 
-void ChangeRing::restart(TxId txid) {
+void ChangeRing::restart(TxId txid, std::uint64_t checksum) {
   const std::scoped_lock lock(mutex_);
   ++extent_.generation;
-  drop_all(txid);
-}
-
-void ChangeRing::belong_to(Uuid journal, std::uint64_t lineage, TxId txid) {
-  const std::scoped_lock lock(mutex_);
-  if (extent_.journal == journal && extent_.lineage == lineage) return;
-  extent_ = {.journal = journal, .lineage = lineage, .generation = extent_.generation + 1};
+  extent_.checksum = checksum;
   drop_all(txid);
 }
 
@@ -62,12 +58,12 @@ void ChangeRing::drop_all(TxId up_to) {
 }
 
 void ChangeRing::add(const ChangeNotes& notes, TxId txid, std::uint64_t wall_us,
-                     std::string_view submitter) {
+                     std::string_view submitter, std::uint64_t checksum) {
   const Bytes changes = notes.bytes();
-  if (changes.empty() && !notes.is_lost()) return;
-  const TransactionHead head{txid, wall_us, static_cast<std::uint32_t>(changes.size()),
-                             static_cast<std::uint32_t>(submitter.size())};
   const std::scoped_lock lock(mutex_);
+  const TransactionHead head{txid, wall_us, std::exchange(extent_.checksum, checksum),
+                             static_cast<std::uint32_t>(changes.size()),
+                             static_cast<std::uint32_t>(submitter.size())};
   CHECK(txid >= extent_.newest, txid.value, extent_.newest.value);
   // No reader may step over a transaction that is missing (C4).
   if (notes.is_lost() || !make_room(head.bytes())) return drop_all(txid);

@@ -22,16 +22,16 @@ namespace varve {
 class ChangeRing {
  public:
   struct Extent {
-    Uuid journal;
-    std::uint64_t lineage = 0;
     std::uint64_t generation = 0;  // rises when the state is replaced
     TxId complete_after;
-    TxId newest;  // the last transaction that may have changed a map
+    TxId newest;                 // the last transaction that may have changed a map
+    std::uint64_t checksum = 0;  // of all maps, after `newest`
   };
 
   struct Transaction {
     TxId txid;
     std::uint64_t wall_us = 0;
+    std::uint64_t checksum_before = 0;
     std::string_view submitter;
     Bytes changes;  // see ChangeNotes::take_first()
   };
@@ -56,10 +56,10 @@ class ChangeRing {
   std::size_t bytes_max() const { return bytes_max_; }
 
   // Drops all changes: the state is now that of this txid.
-  void restart(TxId txid);
-  // The same, unless the ring belongs to that journal and lineage already.
-  void belong_to(Uuid journal, std::uint64_t lineage, TxId txid);
-  void add(const ChangeNotes& notes, TxId txid, std::uint64_t wall_us, std::string_view submitter);
+  void restart(TxId txid, std::uint64_t checksum);
+  // `checksum` is that of all maps after these changes.
+  void add(const ChangeNotes& notes, TxId txid, std::uint64_t wall_us, std::string_view submitter,
+           std::uint64_t checksum);
 
   Extent extent() const;
   Tail after(TxId txid) const;

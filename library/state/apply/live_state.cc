@@ -31,7 +31,6 @@ void LiveState::open(Seams seams, const ApplyNotesOptions& options, const Journa
                      TxId skip) {
   maps_ = dynamic_cast<RecordMaps*>(&machine_);
   set_owned(true);
-  changes_->belong_to(journal.namespace_id(), journal.lineage(), applied_);
   const std::uint64_t now_us = seams.clock.wall_us();
   noted_from_us_ = now_us - std::min(now_us, kNotedReplayUs);
   options_ = options;
@@ -63,8 +62,17 @@ void LiveState::set_owned(bool is_owned) {
 }
 
 void LiveState::end_changes(const TransactionCursor& transaction) {
-  changes_->add(change_notes_, transaction.txid(), transaction.wall_us(), transaction.submitter());
+  if (change_notes_.bytes().empty() && !change_notes_.is_lost()) return;
+  changes_->add(change_notes_, transaction.txid(), transaction.wall_us(), transaction.submitter(),
+                checksum_of_maps());
   change_notes_.clear();
+}
+
+std::uint64_t LiveState::checksum_of_maps() const {
+  if (maps_ == nullptr) return encoded_maps_ == nullptr ? 0 : encoded_maps_->checksum();
+  std::uint64_t sum = 0;
+  for (const detail::RecordTable* map : detail::MapSet::of(*maps_).maps()) sum += map->checksum();
+  return sum;
 }
 
 void LiveState::set_loading(bool is_loading) {
@@ -94,7 +102,7 @@ void LiveState::forget() {
   awaits_own_skips_ = false;
   unconfirmed_.reset();
   failure_.reset();
-  changes_->restart(TxId());  // no view comes before begin_at(), so no cursor has expired yet
+  changes_->restart(TxId(), 0);  // no view comes before begin_at(), so no cursor has expired yet
   on_change_();
 }
 
@@ -112,7 +120,7 @@ void LiveState::begin_at(LogPosition position) {
   checksums_.begin_at(position.txid);
   growth_ = LogGrowth(position.txid);
   notes_.begin_at(position.txid);
-  changes_->restart(position.txid);
+  changes_->restart(position.txid, checksum_of_maps());
   change_notes_.clear();
   on_change_();
 }

@@ -201,6 +201,7 @@ class LiveState {
   void set_owned(bool is_owned);
   void set_loading(bool is_loading);
   void end_changes(const TransactionCursor& transaction);
+  std::uint64_t checksum_of_maps() const;
   void stop_as_outdated(TxId txid, std::string why);
   const Skip* known_skip_of(TxId txid);
   ClientTable::Request request_of(const TransactionCursor& transaction) const;

@@ -69,7 +69,7 @@ TEST_F(ChangeRules, C4_a_client_finds_the_replica_that_can_continue_its_cursor) 
   const std::size_t keeper = leader();
   for (std::size_t host = 0; host < 3; ++host) {
     ReplicaCore& core = servers.at(host)->replica().core();
-    if (host != keeper) core.changes()->restart(core.applied());
+    if (host != keeper) core.changes()->restart(core.applied(), 0);
   }
   EXPECT_EQ(batch_at(standby(), cursor_).error().code(), ErrorCode::kExpired);
   EXPECT_THAT(told_by(batch_from(*client, cursor_)), ElementsAre("a by rm4"));
@@ -93,7 +93,7 @@ TEST_F(ChangeRules, C3_a_view_is_not_joined_with_the_ring_of_another_state) {
   ReplicaCore& core = servers.at(leader())->replica().core();
   const auto answer = answer_of([&](QueryCompletion done) {
     servers.at(leader())->ask(question("", std::move(done)));
-    core.changes()->restart(TxId());
+    core.changes()->restart(TxId(), 0);
   });
   EXPECT_EQ(answer.error().code(), ErrorCode::kBusy);
 }
@@ -107,6 +107,17 @@ TEST_F(ChangeRules, C6_a_waiting_reader_hears_of_a_change_at_once) {
   EXPECT_LT(until([&] { return answer.has_value(); }), 200ms);
   EXPECT_THAT(told_by(state_wire::decode_changes(answer.value()->reply.data)),
               ElementsAre("a by rm4"));
+}
+
+TEST_F(ChangeRules, C6_the_wait_of_a_client_that_has_left_ends) {
+  std::stop_source left;
+  bool has_ended = false;
+  Query query = question(cursor_, [&](const Result<Answer>&) { has_ended = true; }, 20s);
+  query.abandoned = left.get_token();
+  servers.at(standby())->ask(std::move(query));
+  pass(1s);
+  left.request_stop();
+  EXPECT_LT(until([&] { return has_ended; }), 2s);
 }
 
 TEST_F(ChangeRules, C7_a_replica_that_is_cut_off_does_not_say_that_nothing_has_changed) {

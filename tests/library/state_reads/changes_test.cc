@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include <chrono>
+#include <filesystem>
 #include <map>
 #include <random>
 
@@ -105,7 +106,8 @@ TEST_F(Changes, C2_an_answer_ends_at_its_view) {
   notes.add({.map = 0, .is_erased = false, .stored = {{}, item.bytes()}});
   const auto ring = std::make_shared<ChangeRing>();
   ring->set_bytes_max(1U << 20);
-  for (const TxId txid : {view.txid(), TxId{view.txid().value + 1}}) ring->add(notes, txid, 0, "");
+  for (const TxId txid : {view.txid(), TxId{view.txid().value + 1}})
+    ring->add(notes, txid, 0, "", 0);
   const ReadableMaps maps{.records = &state_, .encoded = nullptr, .places = {{"items", 0}}};
   const StateRead read{.question = {.kind = state_wire::Question::Kind::kChanges},
                        .maps = maps,
@@ -195,6 +197,30 @@ TEST_F(Changes, C4_the_cursor_of_another_journal_starts_over) {
   follow(batch_.cursor);
   EXPECT_TRUE(step().starts_over);
   EXPECT_EQ(mirror_, live());
+}
+
+TEST_F(Changes, C4_a_cursor_of_another_past_at_the_same_txid_starts_over) {
+  start();
+  stop();
+  std::filesystem::copy(directory_.path(""), copy_.path(""),
+                        std::filesystem::copy_options::recursive);
+  start_and_follow();
+  changes_of({put(1, "lost")});
+  stop();
+  options_.journal = "file://" + copy_.path("journal");
+  start();
+  for (std::uint64_t id = 2; id < 9; ++id) ASSERT_TRUE(commit({put(id, "b")}));
+  follow(batch_.cursor);
+  EXPECT_TRUE(step().starts_over);
+  EXPECT_EQ(mirror_, live());
+}
+
+TEST_F(Changes, a_resumed_reader_without_news_tells_where_it_is) {
+  start_and_follow();
+  changes_of({put(1, "a")});
+  follow(batch_.cursor);
+  const ChangeBatch none = reader_->next(0s).value();
+  EXPECT_TRUE(none.is_exact && none.txid >= batch_.txid);
 }
 
 TEST_F(Changes, a_transaction_above_the_size_of_an_answer_is_not_split) {

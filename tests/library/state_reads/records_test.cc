@@ -67,7 +67,7 @@ TEST_F(LiveRecords, pages_have_each_record_once_whatever_the_keys_are) {
     EXPECT_THAT(keys_of({.map = "items", .limit = limit, .form = RecordForm::kJson}),
                 ElementsAre("1", "2", "3", R"("18446744073709551615")"));
     EXPECT_THAT(keys_of({.map = "pairs", .limit = limit}),
-                ElementsAre("/-615", "a/b/-2", "a/b/-1", "\xff[/-3"));
+                ElementsAre("/-615", R"(["a/b",-2])", R"(["a/b",-1])", "\xff[/-3"));
     EXPECT_THAT(keys_of({.map = "objects", .limit = limit, .form = RecordForm::kJson}),
                 ElementsAre("null", "null", "null", "null"));
   }
@@ -100,6 +100,28 @@ TEST_F(LiveRecords, C9_secrets_and_secret_keys_stay_hidden_unless_the_caller_ask
   EXPECT_THAT(refused.error().text(), HasSubstr("the key of tokens is secret"));
   EXPECT_THAT(keys_of({.map = "tokens", .form = RecordForm::kJsonWithSecrets}),
               ElementsAre(R"("sesame")"));
+}
+
+TEST_F(LiveRecords, C9_the_end_of_a_page_has_no_secret) {
+  start();
+  const MakeStep secret = [](Step::Builder step) {
+    step.initPutEverywhere().setId(2);
+    step.getPutEverywhere().setPin("zzzz");
+  };
+  ASSERT_TRUE(commit({put(1, "a", true), secret}));
+  PageRequest request{.map = "objects", .limit = 1, .form = RecordForm::kJson};
+  request.next = client_->list_records(request)->next;
+  EXPECT_FALSE(request.next.empty() || request.next.contains("7a7a7a7a")) << request.next;
+  EXPECT_THAT(keys_of(request), ElementsAre("null"));
+}
+
+TEST_F(LiveRecords, a_page_goes_on_past_a_key_that_is_too_long_for_its_end) {
+  start();
+  ASSERT_TRUE(
+      commit({put(1, std::string(50'000, 'a'), true), put(2, "b", true), put(3, "c", true)}));
+  const RecordPage page = client_->list_records({.map = "pairs", .limit = 1}).value();
+  EXPECT_EQ(page.records.size(), 2U);
+  EXPECT_THAT(keys_of({.map = "pairs", .next = page.next}), ElementsAre("c/-3"));
 }
 
 TEST_F(LiveRecords, a_question_that_does_not_fit_the_state_is_refused_with_its_cause) {

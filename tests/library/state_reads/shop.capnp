@@ -8,6 +8,7 @@ struct Item {
   id @0 :UInt64;
   name @1 :Text;
   rank @2 :Int32;
+  pin @3 :Text $Varve.secret;
 }
 
 struct Login {

@@ -83,9 +83,12 @@ class ShopTest : public ::testing::Test {
     roles_.listen = "localhost:0";
   }
 
-  void start() {
+  void stop() {
     client_ = nullptr;
     replica_ = nullptr;
+  }
+  void start() {
+    stop();
     replica_ = Replica::start(options_, roles_, state_).value();
     ASSERT_TRUE(replica_->lead());
     client_ = Client::open(access()).value();
@@ -104,6 +107,7 @@ class ShopTest : public ::testing::Test {
   }
 
   TempDirectory directory_;
+  TempDirectory copy_;  // for a copy of that directory
   Options options_;
   ReplicaOptions roles_;
   Shop state_;

@@ -12,9 +12,8 @@
 namespace varve {
 namespace {
 
-const ChangeCursor kCursorInCopy{{1, 2},  3,
-                                 TxId{4}, ChangeCursor::choice_of({"workers", "jobs"}),
-                                 true,    ChangeCursor::Copy{"jobs", "k17"}};
+const ChangeCursor kCursorInCopy{TxId{4}, 5, ChangeCursor::choice_of({"workers", "jobs"}), true,
+                                 ChangeCursor::Copy{"jobs", "k17"}};
 
 TEST(ChangeCursorTest, the_golden_cursor_is_read_and_is_written_again) {
   std::string golden;

@@ -25,7 +25,7 @@ import stage
 from checks import PATIENCE_S, eventually, expect, expect_equal
 from deployment import configure, setting
 from programs import run
-from stage import ADMIN, HOSTS, Output, Stage, file_of, metrics_of, profile_of
+from stage import ADMIN, HOSTS, Output, Stage, file_of, metrics_of, printed_entries, profile_of
 from varve import Client, Error
 
 HERE = Path(__file__).resolve().parent
@@ -225,6 +225,8 @@ class Mirrors(Stage):
             self.fill(3)
             self.mirror.send_signal(signal.SIGCONT)
 
+        self.follow("tool", "state follow", *ADMIN, "--timeout", 3600, "sum")
+        printed_entries("tool", 3)
         self.kill(*HOSTS)
         for host in HOSTS:
             shutil.rmtree(file_of(host).with_name("data"))
@@ -240,6 +242,8 @@ class Mirrors(Stage):
             [(self.rows_checked,)] = select(
                 "select min(rowid) - 1 from history where rowid > ? and not is_exact",
                 self.rows_checked)
+        eventually(lambda: expect(Path("tool.out").read_text().count("starts_over") == 2,
+                                  "`state follow` has not started over"))
 
 
 if __name__ == "__main__":

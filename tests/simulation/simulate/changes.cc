@@ -13,7 +13,6 @@
 #include <string>
 
 #include "library/roles/replica_core.h"
-#include "library/state_reads/change_cursor.h"
 #include "library/wire/state_wire.h"
 #include "tests/simulation/simulate/stage.h"
 
@@ -80,9 +79,7 @@ Task<void> keep_mirroring(Stage& stage, Sender& sender, Mirror& mirror) {
          .wanted = AtLeast{},
          .done = [told](Result<Answer> answer) { (*told)->fulfill(std::move(answer)); },
          .is_of_state = true});
-    const std::string cursor = mirror.cursor;
     const Result<Answer> answer = co_await kj::mv(asked.promise);
-    if (cursor != mirror.cursor) continue;  // the last check has dropped the cursor
     if (answer) {
       take_batch(stage, sender.name(), state_wire::decode_changes(answer->reply.data).value(),
                  mirror);
@@ -119,13 +116,7 @@ void mirrors_have_the_newest_state(Stage& stage) {
     stage.await("the mirror of " + sender->name() + " lacks the newest state", [&] {
       if (mirror.reader.expired()) return true;
       if (stage.leader() == nullptr || mirror.cursor.empty()) return false;
-      // Only a restore or a repair tells a reader that the log has lost transactions.
-      const ChangeCursor cursor = ChangeCursor::of_text(mirror.cursor).value();
-      const ChangeRing::Extent ring = stage.leader()->core().changes()->extent();
-      if (mirror.setbacks != stage.history.setbacks() && cursor.journal == ring.journal &&
-          cursor.lineage == ring.lineage)
-        mirror.cursor.clear();
-      return !mirror.cursor.empty() && mirror.mark == stage.leader()->state().mark();
+      return mirror.mark == stage.leader()->state().mark();
     });
   }
   stage.writes = wrote;

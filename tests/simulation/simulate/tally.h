@@ -50,6 +50,7 @@ class Tally : public StateMachine, public EncodedMaps {
   const std::vector<Map>& maps() const override { return maps_; }
   Result<std::string> entries(const StateView& view, std::size_t map, Bytes from,
                               std::uint32_t count) const override;
+  std::uint64_t checksum() const override { return state_.mark.hash + state_.effects; }
   std::vector<Status::Memory::Map> usage() const override { return {}; }
   void set_notes(ChangeNotes* notes) override { notes_ = notes; }
 

@@ -30,10 +30,13 @@ func main() {
 
 	// Edit is a union, and its member `clear` is a Void.
 	put := Edit{Put: &Note{Key: new("ann/zoë"), Text: new("hello")}}
-	for _, edit := range []Edit{put, {Clear: json.RawMessage("{}")}} {
+	for _, edit := range []Edit{put, {Clear: json.RawMessage("null")}} {
 		reply := must(client.SubmitWithResponse(ctx, nil, edit))
+		if reply.JSON200 == nil {
+			panic(string(reply.Body))
+		}
 		answer := must(client.QueryWithResponse(ctx, nil, Question{}))
-		page := must(client.RecordsWithResponse(ctx, nil, RecordsJSONRequestBody{Map: new("notes")}))
+		page := must(client.RecordsWithResponse(ctx, nil, RecordsJSONRequestBody{Map: "notes"}))
 		batch := must(client.ChangesWithResponse(ctx, nil, ChangesJSONRequestBody{}))
 		fmt.Println(reply.StatusCode(), must(reply.JSON200.Txid.Int64()) > 0, *answer.JSON200.Data,
 			len(page.JSON200.Records), batch.JSON200.Exact)
