@@ -7,7 +7,5 @@
 namespace varve::hadoop {
 
 using java::EventQueue;
-using java::FieldReader;
-using java::FieldWriter;
 
 }  // namespace varve::hadoop

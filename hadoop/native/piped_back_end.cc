@@ -24,8 +24,8 @@ class PipedLine final : public hadoop::StoreLine {
   Result<std::string> ask(std::string request, std::chrono::seconds,
                           const std::stop_token&) override {
     const std::lock_guard lock(mutex_);
-    requests_ << hadoop::FieldWriter().bytes(request).take() << std::flush;
-    std::string answer = read(hadoop::FieldReader(read(sizeof(std::uint64_t))).number());
+    requests_ << FieldWriter().bytes(request).take() << std::flush;
+    std::string answer = read(FieldReader(read(sizeof(std::uint64_t))).number());
     if (requests_ && answers_) return answer;
     return fail(ErrorCode::kInvalidArgument, "only varve.hadoop.Tool can run this program");
   }

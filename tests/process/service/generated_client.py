@@ -19,8 +19,8 @@ class GeneratedClient(Stage):
         self.begin([host])
         folder = shutil.copytree(SOURCES, Path("go"))
         (folder / "openapi.json").write_text(request("ann", host, "openapi.json", None)[2])
-        for words in ("tool oapi-codegen -generate types,client -package main -o api.go openapi.json",
-                      "vet .", "build -o client ."):
+        generate = "tool oapi-codegen -generate types,client -package main -o api.go openapi.json"
+        for words in (generate, "vet .", "build -o client ."):
             subprocess.run(["go", *words.split()], cwd=folder, check=True)
         self.assertEqual(Output(["gofmt", "-d", folder / "main.go"]).text, "")
         url = f"https://localhost:{port_of(file_of(host), 'api')}"

@@ -81,7 +81,8 @@ class Load:
         self.test, self.is_over, self.thrown = test, threading.Event(), 0
         self.submit = test.follow("load", "submit", *profile_of("anna"), *test.form, "--timeout",
                                   PATIENCE_S, stdin=subprocess.PIPE, text=True)
-        self.threads = [threading.Thread(target=one, daemon=True) for one in (self.feed, self.throw)]
+        self.threads = [threading.Thread(target=one, daemon=True)
+                        for one in (self.feed, self.throw)]
         self.began = time.monotonic()
         for thread in self.threads:
             thread.start()
@@ -131,7 +132,8 @@ class Mirrors(Stage):
             "mirror.db")
 
     def fill(self, rank):
-        lines = "".join(request("fill", key, rank) + "\n" for key in range(0, OPTIONS.records, 1000))
+        lines = "".join(request("fill", key, rank) + "\n"
+                        for key in range(0, OPTIONS.records, 1000))
         subprocess.run([self.bin / "varve", "submit", *profile_of("anna"), *self.form, "--timeout",
                         str(PATIENCE_S)], input=lines, text=True, stdout=subprocess.DEVNULL,
                        check=True)
@@ -149,7 +151,8 @@ class Mirrors(Stage):
         with contextlib.closing(sqlite3.connect("mirror.db", autocommit=False)) as database:
             [(txid, is_exact)] = database.execute("select txid, is_exact from position")
             found = {(name, key): rank for name, key, rank in database.execute(
-                "select map, key ->> '$', coalesce(record ->> 'rank', record ->> '$') from records")}
+                "select map, key ->> '$', coalesce(record ->> 'rank', record ->> '$') "
+                "from records")}
         self.assertTrue(is_exact)
         if OPTIONS.java:
             self.varve("ha checkpoint", *ADMIN)
@@ -237,11 +240,10 @@ class Mirrors(Stage):
         self.leader()
         with self.under_load("a restore", makes_a_copy=True):
             self.mirror.send_signal(signal.SIGCONT)
-            eventually(lambda: expect(select("select 1 from history where rowid > ? and not is_exact",
-                                             self.rows_checked), "no new copy has begun"))
-            [(self.rows_checked,)] = select(
-                "select min(rowid) - 1 from history where rowid > ? and not is_exact",
-                self.rows_checked)
+            copied = ("select rowid - 1 from history where rowid > ? and not is_exact",
+                      self.rows_checked)
+            eventually(lambda: expect(select(*copied), "no new copy has begun"))
+            self.rows_checked = select(*copied)[0][0]  # earlier rows are of the old journal
         eventually(lambda: expect(Path("tool.out").read_text().count("starts_over") == 2,
                                   "`state follow` has not started over"))
 

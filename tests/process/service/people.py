@@ -43,8 +43,8 @@ class People(Stage):
         self.varve("cluster client", "--read", "--proxy-for", "guests.users", "lobby")
         self.varve("cluster renew", "--balancer", "varve.example.com")
         for host in HOSTS:
-            text = file_of(host).read_text()  # only an edit by hand can add these names
-            file_of(host).write_text(text.replace('"anna"', '"anna", "robot.users", "below:fleet.users"'))
+            names = '"anna", "robot.users", "below:fleet.users"'  # `varve cluster` refuses these
+            file_of(host).write_text(file_of(host).read_text().replace('"anna"', names))
             configure(file_of(host), f'origins = ["{PAGE}"]')
         self.leader_host = self.begin()
         self.standby = next(host for host in HOSTS if host != self.leader_host)
@@ -100,8 +100,8 @@ class Rules(People):
             self.varve(command, *profile_of("gate"), *words, status=1)
         self.assertEqual(self.submitters(), [])
 
-        for words in ["ann.users"], ["--below", "users", "w.users"], ["--proxy-for", "localhost", "g"]:
-            said = self.varve("cluster client", "--write", *words, status=2).errors
+        for words in ("ann.users", "--below users w.users", "--proxy-for localhost g"):
+            said = self.varve("cluster client", "--write", *words.split(), status=2).errors
             self.assertIn("a domain of their own", said)
         self.varve("cluster remove", "gate")
         self.assertNotIn("gate", file_of(self.standby).read_text())
@@ -126,7 +126,8 @@ class Nginx(People):
         secret = base64.b64encode(hashlib.sha1(b"secret").digest()).decode()
         Path("logins").write_text("".join(f"{login}:{{SHA}}{secret}\n" for login in logins))
         Output(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=site",
-                "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "site.key", "-out", "site.pem"])
+                "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "site.key",
+                "-out", "site.pem"])
         self.processes.start("nginx", nginx, "-p", Path.cwd(), "-c", "nginx.conf", "-e", "stderr")
         eventually(lambda: expect(Path("nginx.pid").exists(), Path("nginx.log").read_text()))
 
@@ -162,7 +163,7 @@ class Nginx(People):
             list(pool.map(act, logins[100:], logins))
         own = job_of(f"{logins[0]}.users")
         self.assertEqual(self.ask(logins[0], "submit", own, password="wrong")[0], 401)
-        self.assertEqual(self.ask(logins[0], "submit", own, ("Origin", "https://a.example"))[0], 403)
+        self.assertEqual(self.ask(logins[0], "submit", own, ("Origin", "null"))[0], 403)
         self.assertEqual([self.ask(twin, "submit", own)[0] for twin in twins], [403, 403])
         self.assertEqual(self.ask(logins[0], "maps", {})[0], 403)
         expected = sorted((f"{login}.users",) * 2 for login in logins)

@@ -132,7 +132,7 @@ public class RecordsTest extends World {
                           reader.next(Duration.ofDays(1));
                         }
                       });
-              assertEquals(ErrorCode.CLOSED, ended.code());
+              assertEquals(ErrorCode.CLOSED, ended.errorCode());
             });
     reader.close();
     waiting.get();
