@@ -76,7 +76,8 @@ class WithSchema(ClusterTest):
     def test_the_printed_curl_line_works(self):
         [line] = re.findall(r"(?m)^[# ]*(curl .*openapi.json)$", self.cluster.steps)
         document = json.loads(self.cluster.run(*shlex.split(line), "-sS", "--noproxy", "*"))
-        self.assertEqual(set(document["paths"]), {"/v1/submit", "/v1/query", "/v1/call"})
+        self.assertEqual(set(document["paths"]), {"/v1/submit", "/v1/query", "/v1/call",
+                                                  "/v1/maps", "/v1/records", "/v1/changes"})
         self.assertEqual(set(document["components"]["schemas"]["Operation"]["properties"]),
                          {"register", "submit", "finish", "submitGang"})
 
@@ -556,8 +557,9 @@ class WithoutSchema(ClusterTest):
         self.ok(link.ask("submit", b"short"))
         for route in ("query", "call"):
             self.refused(link.ask(route, bytes(MIB)), 413, str(128 << 10))
-        for path in link.ask("openapi.json", b"", method="GET")["paths"].values():
-            self.assertEqual([*path["post"]["requestBody"]["content"]],
+        paths = link.ask("openapi.json", b"", method="GET")["paths"]
+        for route in ("submit", "query", "call"):
+            self.assertEqual([*paths[f"/v1/{route}"]["post"]["requestBody"]["content"]],
                              ["application/octet-stream"])
 
     def test_waiters_share_a_large_answer_and_other_readers_wait_for_room(self):

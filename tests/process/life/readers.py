@@ -107,6 +107,32 @@ def query(now, ask):
     expect_equal(int(answer["data"]), now.ledger.balances(answer["txid"])[FOUNDER], "the balance")
 
 
+def of_live_state(now, ask, *arguments):
+    """The bank in Java is a plain state machine, and has no maps."""
+    if now.condition == "stopped" or not now.bank.has_schema:
+        ask("--timeout", 1, *arguments, status=1, fails_early=True)
+    return ask("--timeout", PATIENCE_S, *arguments)
+
+
+@reads("state list")
+def state_list(now, ask):
+    [listed] = of_live_state(now, ask)
+    expect_equal({one["name"]: one["records"] for one in listed["maps"]}["accounts"],
+                 len(now.ledger.balances(listed["txid"])), "the number of accounts")
+
+
+@reads("state get", formats.json_lines)
+def state_get(now, ask):
+    [record] = of_live_state(now, ask, "accounts", FOUNDER)
+    expect_equal(record["name"], FOUNDER, "the account")
+
+
+@reads("state cat", formats.json_lines)
+def state_cat(now, ask):
+    keys = [one["key"] for one in of_live_state(now, ask, "accounts")]
+    expect(keys == sorted(keys) and set(keys) >= now.ledger.balances(now.txid).keys(), keys)
+
+
 # The log.
 
 def check_log(now, entries, first):

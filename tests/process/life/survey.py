@@ -21,7 +21,8 @@ IN_THE_STORY = {
 NOT_IN_THE_STORY = {
     "cluster change-ca", "cluster edit", "journal fence", "journal replace", "journal check",
     "ha pause", "ha resume", "ha set", "recover", "rm", "demo", "bench", "call",
-    "journal close"}
+    "journal close",
+    "state follow"}  # it only reads, but never ends
 
 PARSERS = {"--json": formats.json_lines, "--xml": formats.xml_entries}
 
