@@ -13,7 +13,7 @@ servers, profile, file = sys.argv[1:]
 database = sqlite3.connect(file)
 database.executescript("""
     pragma journal_mode = wal;
-    create table if not exists records (map, key, record, primary key (map, key));
+    create table if not exists records (map, key, record, primary key (map, key)) without rowid;
     create table if not exists position as select '' as cursor, 0 as txid, false as is_exact;
 """)
 [(cursor,)] = database.execute("select cursor from position")

@@ -33,7 +33,7 @@ MIRROR = HERE.parents[2] / "examples/resource_manager/mirror.py"
 OPTIONS = argparse.Namespace()
 TERM = """cast({0}.key ->> '$' as integer) * coalesce({0}.record ->> 'rank', {0}.record ->> '$')"""
 AUDIT = f"""
-    create table records (map, key, record, primary key (map, key));
+    create table records (map, key, record, primary key (map, key)) without rowid;
     create table position as select '' as cursor, 0 as txid, false as is_exact;
     create table total as select 0 as sum;
     create table history (txid, is_exact, sum);
