@@ -13,6 +13,7 @@ servers, profile, file = sys.argv[1:]
 database = sqlite3.connect(file)
 database.executescript("""
     pragma journal_mode = wal;
+    pragma synchronous = normal;  -- a power loss takes the cursor back together with its changes
     create table if not exists records (map, key, record, primary key (map, key)) without rowid;
     create table if not exists position as select '' as cursor, 0 as txid, false as is_exact;
 """)

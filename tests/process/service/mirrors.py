@@ -56,8 +56,8 @@ def request(verb, key, rank):
     return json.dumps({"verb": verb, "item": {"key": str(key), "rank": rank}})
 
 
-def select(statement, *values):
-    with contextlib.closing(sqlite3.connect("mirror.db", timeout=PATIENCE_S)) as database:
+def select(statement, *values, file="mirror.db"):
+    with contextlib.closing(sqlite3.connect(file, timeout=PATIENCE_S)) as database:
         return database.execute(statement, values).fetchall()
 
 
@@ -92,7 +92,10 @@ class Load:
         while not self.is_over.wait(0.02):
             due = min(int((time.monotonic() - self.began) * OPTIONS.rate) - sent, OPTIONS.rate)
             for verb in chance.choices(("put", "erase", "rollback", "lease"), (88, 5, 5, 2), k=due):
-                key = chance.randrange(1, 1000 if verb == "lease" else OPTIONS.records)
+                # As in a scheduler, most writes go to a few jobs. SQLite could not follow 5,000
+                # changes of random pages a second on a small machine.
+                keys = OPTIONS.records if chance.random() < 0.05 else 20_000
+                key = chance.randrange(1, 1000 if verb == "lease" else keys)
                 rank = 0 if verb == "erase" else chance.randrange(1, 1000)
                 self.submit.stdin.write(request(verb, key, rank) + "\n")
             self.submit.stdin.flush()
@@ -141,18 +144,24 @@ class Mirrors(Stage):
     def wait_for_mirror(self):
         txid = self.varve("state list", *ADMIN).entries[0]["txid"]
 
-        def has_followed():
+        def cursors_after(row):
             self.assertIsNone(self.mirror.poll())
-            expect(select("select 1 from history where rowid > ? and is_exact and txid >= ?",
-                          self.rows_checked, txid), select("select txid, is_exact from position"))
-        eventually(has_followed)
+            found = select("select rowid, is_exact and txid >= ? from history where rowid > ?",
+                           txid, row)
+            expect(found, "the mirror stands still")
+            return found
+
+        # A copy may take long on a slow machine, so each new cursor renews the patience.
+        rows = [(self.rows_checked, False)]
+        while not any(has_followed for _, has_followed in rows):
+            rows = eventually(cursors_after, rows[-1][0])
 
     def compare_records(self):
-        with contextlib.closing(sqlite3.connect("mirror.db", autocommit=False)) as database:
-            [(txid, is_exact)] = database.execute("select txid, is_exact from position")
-            found = {(name, key): rank for name, key, rank in database.execute(
-                "select map, key ->> '$', coalesce(record ->> 'rank', record ->> '$') "
-                "from records")}
+        [(txid, is_exact)] = select("select txid, is_exact from position", file="snapshot.db")
+        found = {(name, key): rank for name, key, rank in select(
+            "select map, key ->> '$', coalesce(record ->> 'rank', record ->> '$') from records",
+            file="snapshot.db")}
+        os.remove("snapshot.db")
         self.assertTrue(is_exact)
         if OPTIONS.java:
             self.varve("ha checkpoint", *ADMIN)
@@ -173,12 +182,13 @@ class Mirrors(Stage):
         self.wait_for_mirror()
         time.sleep(1)
         if not OPTIONS.java:
-            self.compare_records()
+            select("vacuum into 'snapshot.db'")  # the comparison itself would slow the load
         sums = load.end()
         if OPTIONS.java:
             eventually(lambda: expect(self.varve("state cat", *ADMIN, "workers").text == "", name))
             self.wait_for_mirror()
-            self.compare_records()
+            select("vacuum into 'snapshot.db'")
+        self.compare_records()
         rows = select("select * from history where rowid > ?", self.rows_checked)
         checked = [(txid, total) for txid, is_exact, total in rows if is_exact and txid in sums]
         print(f"{len(checked)} of {len(rows)} cursors have a reply", file=sys.__stdout__)
