@@ -68,9 +68,11 @@ def records_of_image(text):
         record = line["record"]
         if line["section"] in ("jobs", "workers"):
             found[line["section"], record["key"]] = record["rank"]
-        elif line["section"] == "records" and record["map"] in ("jobs", "workers"):
-            key = bytes.fromhex(record["key"]).decode()
-            found[record["map"], key] = int(record["value"], 16) - (1 << 63)
+        elif line["section"] == "records":  # of Java: a head with the sizes, the map, key and value
+            data = bytes.fromhex(record)
+            name, key = data[10:10 + data[1]].decode(), data[10 + data[1]:-8].decode()
+            if name in ("jobs", "workers"):
+                found[name, key] = int.from_bytes(data[-8:]) - (1 << 63)
     return found
 
 
@@ -229,7 +231,8 @@ class Mirrors(Stage):
         self.varve("backup", *ADMIN, "backup")
         with self.under_load("a rolling restart", makes_a_copy=False):
             for host in HOSTS:
-                self.deployment.stop(host)
+                self.hosts[host].terminate()
+                self.assertEqual(self.hosts[host].wait(PATIENCE_S), 143 if OPTIONS.java else 0)
                 self.start(host)
                 self.leader()
         with self.under_load("a pause that is longer than the ring", makes_a_copy=True):
